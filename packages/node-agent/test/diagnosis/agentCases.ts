@@ -192,6 +192,11 @@ export const agentCases = [
     }),
     "more than 80 % of its limit"
   ],
+  [
+    "replicas.powerCutRisk",
+    round({ replicas: [{ ...voter, node: "a", powerCutRisk: "chattr is not installed" }] }),
+    "on a, because chattr"
+  ],
   ["replicas.clientCaUnsafe", round({ replicas: [{ caProblem: "the CA is odd" }] }), "in group g, the CA is odd"],
   ["replicas.clientCaExpires", round({ replicas: [{ caExpiry: "2030-01-01" }] }), "valid only until 2030-01-01"],
   [

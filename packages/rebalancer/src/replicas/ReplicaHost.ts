@@ -284,6 +284,8 @@ export class ReplicaHost extends Context.Service<
           readonly caExpiry?: string | undefined
           /** Why the group's CA does harm, for `status`. */
           readonly caProblem?: string | undefined
+          /** Why a power cut can lose writes that it has acknowledged, for `status`. */
+          readonly powerCutRisk?: string | undefined
           /** The bytes that it takes on the disk. Without it, Coterie checks only how full a target's disk is now. */
           readonly sizeBytes?: number | undefined
         }

@@ -17,6 +17,8 @@ import { hashing } from "../../runtime/backups/hashing.ts"
 import type { BackupTools, Founding, FoundingData } from "../../runtime/engines/EngineHosting.ts"
 import { DataDamaged, DiskFull, fromSentence, Refused, toSentence, tryTo } from "../../runtime/replicaFailure.ts"
 import { errorIn } from "./core/errorIn.ts"
+import { prepareSnapshots } from "./durability/snapshotGuard.ts"
+import { syncTree } from "./durability/syncTree.ts"
 import { logSince, logSize } from "./logFile.ts"
 import { type Disk, diskOf, readDisk, sizeOf } from "./measure.ts"
 import { killProcess } from "./processes.ts"
@@ -57,6 +59,9 @@ export const foundGroup = Effect.fnUntraced(function* (parts: HostParts, home: R
   const warnings = yield* fromSentence(engine.found(founding, data))
   const needsAccount = parts.keys.createAccount === true && source._tag !== "survivor"
   const more = needsAccount && engine.addAccount ? yield* engine.addAccount(founding.replica) : []
+  // Once this has succeeded, the old replicas may be voided, so the new one must survive a power cut.
+  yield* prepareSnapshots(engine, home.pathOf("data"), profile.engineVersion)
+  yield* syncTree(home.pathOf("data"))
   yield* home.enable
   yield* home.save({ isFounding: false, hasHeldData: true })
   return [...warnings, ...more]

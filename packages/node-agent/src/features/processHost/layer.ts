@@ -212,7 +212,7 @@ const listed = Effect.fnUntraced(function* (
   parts: HostParts,
   profileOf: HostParts["profiles"]["of"],
   platformCas: Effect.Effect<string>,
-  { databaseBytes, exits, home, isOverLimit, lastFailure, sizeBytes, state }: Hosted
+  { databaseBytes, exits, home, isOverLimit, lastFailure, powerCutRisk, sizeBytes, state }: Hosted
 ) {
   const { isRunning, whyBroken } = yield* state
   const record = home.record()
@@ -236,6 +236,7 @@ const listed = Effect.fnUntraced(function* (
     }),
     databaseBytes: yield* databaseBytes,
     memoryBytes: isRunning ? memoryOf(record.process) : undefined,
+    powerCutRisk: powerCutRisk(),
     exits: yield* exits,
     version: record.engineVersion,
     versionProblem: isOutdated

@@ -16,6 +16,7 @@ import { confinedIfWanted, ownFlags } from "./commandLine.ts"
 import type { HostKeys } from "./config.ts"
 import type { FullDisk } from "./core/fullDisk.ts"
 import type { DataDisk } from "./directory/dataDisk.ts"
+import { prepareSnapshots } from "./durability/snapshotGuard.ts"
 import type { ReservedPorts } from "./forwarder/reservedPorts.ts"
 import { writeJson } from "./jsonFile.ts"
 import { spawnRecorded } from "./processes.ts"
@@ -99,6 +100,8 @@ export const replicaHome = (parts: HostParts, stored: ReplicaRecord) => {
     /** Starts the replica's own process. */
     launch: Effect.fnUntraced(function* (profile: Runnable, reason: Start["reason"]) {
       const { args, change } = yield* planLaunch(parts, record, profile, { reason, hasData: yield* hasData })
+      // A founding writes faster without this, and syncs its data at the end.
+      if (reason !== "found") yield* prepareSnapshots(engine, pathOf("data"), profile.engineVersion)
       return yield* spawn(profile, profile.program, args, change)
     })
   }

@@ -40,6 +40,7 @@ import {
 } from "./core/restarts.ts"
 import { countExits } from "./countExits.ts"
 import { databaseSize } from "./databaseSize.ts"
+import { guardSnapshots } from "./durability/snapshotGuard.ts"
 import { boundLog, logSince, logSize } from "./logFile.ts"
 import { adoptFiles } from "./outdated.ts"
 import { endProcess, isAlive, mayBeAlive, runsInDeletedDirectory } from "./processes.ts"
@@ -63,9 +64,10 @@ export const supervise = Effect.fnUntraced(function* (parts: HostParts, home: Re
   const exits = countExits(home)
   const size = yield* databaseSize(parts, home)
   const holds = watchHolds(parts, home, size)
+  const snapshots = yield* guardSnapshots(parts.engine, home.pathOf("data"), home.record)
   const runner = makeRunner(parts, home, holds, {
     noteState: exits.note,
-    noteVersions: yield* followVersions(parts, home)
+    whileRunning: Effect.ensuring(yield* followVersions(parts, home), snapshots.poll)
   })
   let founding: Fiber.Fiber<unknown, ReplicaFailure> | undefined
   let polledAt = -Infinity
@@ -93,6 +95,7 @@ export const supervise = Effect.fnUntraced(function* (parts: HostParts, home: Re
       ),
     isOverLimit: holds.isOverLimit,
     databaseBytes: size.bytes,
+    powerCutRisk: snapshots.risk,
     state: runner.state,
     exits: exits.recent,
     lastFailure: runner.lastFailure,
@@ -209,14 +212,14 @@ const storePeers = Effect.fnUntraced(function* (
 
 interface Notes {
   readonly noteState: ReturnType<typeof countExits>["note"]
-  readonly noteVersions: Effect.Effect<void, ReplicaFailure>
+  readonly whileRunning: Effect.Effect<void, ReplicaFailure>
 }
 
 const makeRunner = (
   parts: HostParts,
   home: ReplicaHome,
   holds: ReturnType<typeof watchHolds>,
-  { noteState, noteVersions }: Notes
+  { noteState, whileRunning }: Notes
 ) => {
   let restarts = noFailures
   const { name } = home.record()
@@ -245,7 +248,7 @@ const makeRunner = (
       noteState(runs ? "running" : "exited", now)
       if (!runs || restarts === noFailures) yield* Effect.ignore(settleUpgrade(home, runs))
       if (runs && restarts === noFailures) yield* endProbation(home)
-      if (runs) return yield* Effect.andThen(Effect.ignore(adoptFiles(parts, home)), noteVersions)
+      if (runs) return yield* Effect.andThen(Effect.ignore(adoptFiles(parts, home)), whileRunning)
       if (now < restarts.notBefore || !parts.gate.allows(home.record().spec)) return
       yield* requireData(parts, home)
       yield* Effect.andThen(logRestart(home.record(), restarts), launch("restart"))

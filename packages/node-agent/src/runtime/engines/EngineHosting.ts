@@ -104,6 +104,14 @@ export interface CountedSize {
   readonly log?: { readonly applied: number; readonly committed: number } | undefined
 }
 
+/** The snapshots that a release of an engine writes without syncing them. */
+export interface UnsyncedSnapshots {
+  /** Their directory, below the data directory. */
+  readonly directory: string
+  /** Why a power cut can lose writes even if that directory is synced, as a clause. */
+  readonly otherRisk?: string | undefined
+}
+
 /** How an engine's replicas are started, restored and recovered. */
 export interface EngineProcesses {
   /** The usual name of its server. */
@@ -130,6 +138,8 @@ export interface EngineProcesses {
    * epoch: a replay would not repair what it lacks.
    */
   snapshotSince?(dataDirectory: string, millis: number): Effect.Effect<string | undefined, string>
+  /** Undefined if this version syncs its snapshots. A backup may make the engine take one. */
+  unsyncedSnapshots?(version: string | undefined): UnsyncedSnapshots | undefined
   /** Environment variables that would configure its programs. The host does not pass them on. */
   readonly ownVariables?: RegExp
   /** The disk space that a restore needs at its peak, as a multiple of the backup's size. */

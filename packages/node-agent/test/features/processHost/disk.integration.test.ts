@@ -77,6 +77,7 @@ describe.skipIf(!requireCapability("root", "the host's disk").available)("a disk
     assert.lengthOf(readdirSync(`${directory}/removed`), 1)
     await node.host.purge("acme")
     assert.isEmpty(readdirSync(`${directory}/removed`))
+    assert.deepStrictEqual(node.erased(), ["acme moved diskShort", "acme deleted purge"])
   })
 })
 

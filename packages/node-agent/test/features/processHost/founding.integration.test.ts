@@ -37,6 +37,7 @@ for (const engine of [...etcdVersions, rqlite])
       assert.match(await refusal("zeroed", zeroed), /^the backup is .*damaged/)
       for (const name of ["empty", "other", "short", "zeroed"]) await node.host.destroy({ group: "acme", name })
       assert.deepStrictEqual(readdirSync(`${node.directory}/removed`), [])
+      assert.include(node.erased(), "acme zeroed empty")
 
       const restored = await node.found("restored", backupOf(backup.subarray(0, 9), backup.subarray(9)))
       assert.deepStrictEqual(await engine.keys(restored), ["a"])

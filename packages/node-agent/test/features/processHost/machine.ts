@@ -11,6 +11,7 @@ import { defineFeature, makeAgent } from "../../../src/compose.ts"
 import { drain } from "../../../src/features/drain/feature.ts"
 import { groups } from "../../../src/features/groups/feature.ts"
 import { processHost } from "../../../src/features/processHost/feature.ts"
+import { loggedEvents } from "../../support/loggedEvents.ts"
 import { temporaryFolder } from "../../temporaryFolder.ts"
 
 /** The tests stand in for the feature `replicas`. */
@@ -59,6 +60,7 @@ export const machine = async ({ kind, program }, given = {}) => {
   const ports = await portRange(given.portCount ?? 12)
   const pathOf = ({ group, name }, file = "") => join(directory, `${group}@${name}`, file)
   const isOurs = (pid) => isAlive(pid) && readlinkSync(`/proc/${pid}/cwd`).startsWith(folder)
+  const erasures = loggedEvents("replicas.erase")
   let scope = Scope.makeUnsafe()
   const halt = () => Effect.runPromise(Scope.close(scope, Exit.void))
   onTestFinished(async () => {
@@ -85,7 +87,9 @@ export const machine = async ({ kind, program }, given = {}) => {
         profiles: { default: { program, flags, ...(confine !== undefined && { confine }) }, ...profiles }
       }
     })
-    const built = Effect.flatMap(config, (checked) => Layer.buildWithScope(platform.layer(checked), scope))
+    const built = Effect.flatMap(config, (checked) =>
+      Layer.buildWithScope(Layer.provide(platform.layer(checked), erasures.layer), scope)
+    )
     self.host = Context.get(await Effect.runPromise(built), ReplicaHost)
   }
   const self = {
@@ -95,6 +99,7 @@ export const machine = async ({ kind, program }, given = {}) => {
     halt,
     boot,
     pathOf,
+    erased: () => erasures.lines.map(({ ground, group, replica }) => `${group} ${replica} ${ground}`),
     pidOf: (replica) => pidIn(pathOf(replica, "replica.json")),
     stateOf: async ({ group, name }) =>
       (await self.host.list()).find((one) => one.group === group && one.name === name),

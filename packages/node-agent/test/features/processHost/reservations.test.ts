@@ -50,6 +50,7 @@ it("keeps the data of a destroyed replica for keepRemoved", async () => {
 
   await node.boot({ host: { keepRemoved: "1ms" } })
   await until("it is deleted", () => readdirSync(`${node.directory}/removed`).length === 0)
+  await until("it is logged", () => node.erased().at(-1)?.endsWith(" expired"))
 })
 
 it("leaves a replica with a damaged record alone, and refuses another node's directory", async () => {

@@ -149,3 +149,30 @@ it.skipIf(!rqlite.available)("rqlite's size is what it counts, so a VACUUM does 
   assert.notStrictEqual(node.pidOf(replica), pid)
   assert.deepInclude(await node.stateOf(replica), { isRunning: true, isOverLimit: false })
 })
+
+it.skipIf(!rqlite.available)("a table named pragma_page_count does not hide rqlite's size", async () => {
+  const node = await machine(rqlite)
+  const replica = await node.found("a")
+  await node.host.tenants.configure(replica, { maxBytes: 2 ** 20 })
+  await rqlite.write(replica, "a")
+  const disguise = [
+    "CREATE VIRTUAL TABLE pragma_page_count USING fts5(page_count)",
+    "INSERT INTO pragma_page_count VALUES (1)"
+  ]
+  assert.notInclude(await sql(replica, "execute", ...disguise), "error")
+  await sql(replica, "execute", "CREATE TABLE big AS SELECT zeroblob(2000000)")
+  await until("it is over its limit", async () => (await node.stateOf(replica)).isOverLimit)
+})
+
+describe.for(etcdVersions)("the size of $name", (version) => {
+  it.skipIf(!version.available)("is what its quota counts, and not the length of its file", async () => {
+    const node = await machine(version)
+    const replica = await node.found("a")
+    await version.write(replica, "k".repeat(200_000))
+    await until("its count", async () => (await node.stateOf(replica)).databaseBytes > 200_000)
+    await until("it is small", async () => (await node.stateOf(replica)).databaseBytes < 2 ** 20)
+    const { body } = await httpAnswer(`${replica.url}/metrics`)
+    const counted = Number(/^etcd_mvcc_db_total_size_in_bytes (\S+)/m.exec(body)[1])
+    assert.strictEqual((await node.stateOf(replica)).databaseBytes, counted)
+  })
+})

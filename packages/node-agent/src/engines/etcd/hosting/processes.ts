@@ -12,6 +12,7 @@ import { Duration, Effect } from "effect"
 import { oldestOf, seriesOf } from "../../../core/releases.ts"
 import { attempt } from "../../../runtime/engines/attempt.ts"
 import type {
+  CountedSize,
   EngineProcesses,
   Founding,
   FoundingData,
@@ -68,6 +69,7 @@ export const etcdProcesses = (login: () => EtcdConfig, key: string): EngineProce
   }),
   withTenancy: (flags, { clientCaFile, maxBytes }) =>
     withValue(withValue(flags, "--trusted-ca-file", clientCaFile), "--quota-backend-bytes", maxBytes),
+  countSize: ({ url }) => countSize({ engine: login(), key }, url),
   peersIn: (command) => entriesOf(command, "initial-cluster"),
   foundingPeers: (replica) => [`${replica.name}=${peerUrlOf(replica)}`],
   argumentsOf,
@@ -86,6 +88,18 @@ const clusterVersionAt = (access: Access, url: string) =>
     Effect.map((response) => /"etcdcluster":"(?!3\.0\.)(\d+\.\d+)/.exec(response?.body ?? "")?.[1]),
     Effect.orElseSucceed(() => undefined)
   )
+
+/** What the quota counts. The file is longer, because it grows by up to 16 MiB ahead of the data. */
+const countSize = (access: Access, url: string): Effect.Effect<CountedSize, string> =>
+  Effect.map(askReplica(access, `${url}/metrics`), (response) => {
+    const gauge = (name: string) => gaugeOf(response?.body ?? "", name)
+    const bytes = gauge("etcd_mvcc_db_total_size_in_bytes")
+    const log = {
+      applied: gauge("etcd_server_proposals_applied_total"),
+      committed: gauge("etcd_server_proposals_committed_total")
+    }
+    return bytes > 0 ? { bytes, log } : {}
+  })
 
 const tlsFilesIn = (flags: ReadonlyArray<string>, prefix: string) => ({
   ca: pathIn(flags, `${prefix}trusted-ca-file`),

@@ -25,6 +25,7 @@ import { entriesOf, isSet, listenerFor, pathIn, valueOf, without, withValue } fr
 import type { RqliteConfig } from "../config.ts"
 import { checkPages } from "./checkPages.ts"
 import { backupProblem, headerBytes } from "./core/backupProblem.ts"
+import { unsyncedSnapshots } from "./core/unsyncedSnapshots.ts"
 import { streamBackup } from "./streamBackup.ts"
 import { lockoutProblem, usersProblem } from "./usersProblem.ts"
 
@@ -37,6 +38,7 @@ export const rqliteProcesses = (login: () => RqliteConfig, key: string): EngineP
     findDamage: checkPages
   },
   snapshotSince,
+  unsyncedSnapshots,
   // A restore needs space for the backup, the database, and its snapshot.
   restoreSpace: 3,
   dataMarker: "raft.db",
@@ -231,7 +233,8 @@ const OpenStore = Schema.Struct({
     fsm_pending: Count,
     transport: Schema.optionalKey(Schema.Struct({ leader_commit_index: Schema.optionalKey(Count) }))
   }),
-  sqlite3: Schema.Struct({ db_size: Count })
+  // `db_size` comes from a query, in which a tenant's table named `pragma_page_count` takes the place of the function.
+  sqlite3: Schema.Struct({ mem_stats: Schema.Struct({ page_count: Count, page_size: Count }) })
 })
 
 const decodeSizeStatus = Schema.decodeEffect(
@@ -254,7 +257,8 @@ const countSize = Effect.fnUntraced(function* (url: string, access: Access): Eff
   const { store } = yield* Effect.mapError(decodeSizeStatus(response.body), () => `${url} does not show its size`)
   if (!("raft" in store)) return {}
   const log = { applied: store.fsm_index, committed: store.raft.commit_index }
-  return { bytes: store.sqlite3.db_size, log: isBehind(store) ? undefined : log }
+  const { page_count: pages, page_size: pageBytes } = store.sqlite3.mem_stats
+  return { bytes: pages * pageBytes, log: isBehind(store) ? undefined : log }
 })
 
 const LogStatus = Schema.fromJsonString(

@@ -1,11 +1,11 @@
 /** The backups on this node. The feature `replicas` says when to take one, because it knows which replicas may serve. */
 import { createReadStream } from "node:fs"
 import { rename, rm } from "node:fs/promises"
-import { basename, join, resolve } from "node:path"
+import { basename, dirname, join, resolve } from "node:path"
 
 import { syncFolder } from "@coterie/membership/replaceFile"
 import type { BackupStore } from "@coterie/rebalancer"
-import { Clock, Duration, Effect, Semaphore, Struct } from "effect"
+import { Clock, Duration, Effect, type Scope, Semaphore, Struct } from "effect"
 
 import { formatName, parseName } from "../../../runtime/backups/backupName.ts"
 import { describeContent } from "../../../runtime/backups/describeBackup.ts"
@@ -19,9 +19,10 @@ import {
 } from "../../../runtime/replicaFailure.ts"
 import type { BackupKeys } from "../config.ts"
 import type { Owner } from "../directory/hostDirectory.ts"
+import { syncTree } from "../durability/syncTree.ts"
 import type { HostedReplicas } from "../hostedReplicas.ts"
 import { toolsOf } from "../profiles.ts"
-import type { HostParts } from "../replicaHome.ts"
+import type { HostParts, ReplicaHome } from "../replicaHome.ts"
 import type { ReplicaRecord } from "../replicaRecord.ts"
 import { type BackupFile, type BackupIndex, openBackupIndex, sizeOfFile } from "./backupIndex.ts"
 import { copyBackups } from "./copyBackups.ts"
@@ -119,6 +120,21 @@ const verify = Effect.fnUntraced(function* (
   })
 })
 
+/**
+ * The request for a backup makes rqlite take a snapshot, even if it then fails. All voters do so at about the same
+ * time, so a power cut would lose the same writes on each.
+ */
+const withSnapshotSynced = Effect.fnUntraced(function* <A>(
+  { engine }: HostParts,
+  home: ReplicaHome,
+  request: Effect.Effect<A, string, Scope.Scope>
+) {
+  const response = yield* Effect.result(request)
+  if (engine.unsyncedSnapshots?.(home.record().engineVersion) !== undefined)
+    yield* toSentence(syncTree(home.pathOf("data")))
+  return yield* Effect.fromResult(response)
+})
+
 const take = Effect.fnUntraced(function* (
   parts: BackupParts,
   index: BackupIndex,
@@ -145,12 +161,8 @@ const take = Effect.fnUntraced(function* (
   const hasRoomForCopy = yield* Effect.isSuccess(
     Effect.tryPromise(() => requireRoom(home.directory, 2 * expectedBytes))
   )
-  const sizeBytes = yield* writeDraft(
-    draft,
-    expectedBytes,
-    engine.backup.stream(home.record(), { hasRoomForCopy }),
-    onProgress
-  )
+  const stream = engine.backup.stream(home.record(), { hasRoomForCopy })
+  const sizeBytes = yield* writeDraft(draft, expectedBytes, withSnapshotSynced(parts, home, stream), onProgress)
   const verdict = yield* verify(parts, home.record(), draft, approve)
   // The entry comes first, because a file without one would never be copied or deleted.
   const entry = { profile: spec.profile, sizeBytes, replica: replica.name, mountPoint, ...verdict }
@@ -197,9 +209,13 @@ const prune = Effect.fnUntraced(function* (
     const age = trustedNow - (parseName(basename(path))?.takenAt ?? 0)
     return present.has(path) || age < keepMillisOf(parts, profile) + missingMillisMax ? [] : path
   })
-  for (const { path } of expiredAmong(own, new Set(superseded), trustedNow))
-    yield* tryTo(`delete ${path}`, () => rm(path, { force: true })).pipe(
+  for (const { group, name, path } of expiredAmong(own, new Set(superseded), trustedNow))
+    // A file that a power cut brought back would have no entry, and would never be deleted.
+    yield* tryTo(`delete ${path}`, () => rm(path, { force: true }).then(() => syncFolder(dirname(path)))).pipe(
       Effect.map(() => gone.push(path)),
+      Effect.andThen(
+        Effect.logInfo("deleted an expired backup", { event: "replicas.backup_expired", group, backup: name })
+      ),
       Effect.catch(warnOf("an expired backup is still there"))
     )
   const lastBackups = new Set(directoriesOf(parts).map((directory) => lastBackupIn(index, directory)))

@@ -1,8 +1,9 @@
 /** Streams a backup to the disk, under a name that no backup has. */
-import { type FileHandle, mkdir, open, rm } from "node:fs/promises"
+import { type FileHandle, open, rm } from "node:fs/promises"
 import { dirname } from "node:path"
 import { pipeline } from "node:stream/promises"
 
+import { makeFolder } from "@coterie/membership/replaceFile"
 import { Effect, type Scope } from "effect"
 
 import { DiskFull, Failed, fromSentence, tryTo } from "../../../runtime/replicaFailure.ts"
@@ -32,7 +33,7 @@ export const writeDraft = Effect.fnUntraced(function* (
   yield* Effect.acquireRelease(removeDraft(path), () => removeDraft(path))
   const file = yield* Effect.acquireRelease(
     tryTo(what, async () => {
-      await mkdir(directory, { recursive: true, mode: 0o700 })
+      await makeFolder(directory, 0o700)
       await requireRoom(directory, expectedBytes)
       return open(path, "wx", 0o600)
     }),

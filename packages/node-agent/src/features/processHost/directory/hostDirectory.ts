@@ -1,7 +1,8 @@
 /** The directory `replicas.host.directory`: whose it is, which ports its replicas have had, and which replicas it holds. */
-import { mkdir, readdir } from "node:fs/promises"
+import { readdir } from "node:fs/promises"
 import { join } from "node:path"
 
+import { makeFolder } from "@coterie/membership/replaceFile"
 import { Effect, Result, Schema } from "effect"
 
 import { Refused, tryTo } from "../../../runtime/replicaFailure.ts"
@@ -27,7 +28,7 @@ export type HostDirectory = Effect.Success<ReturnType<typeof openHostDirectory>>
 /** Fails if it belongs to another agent, which would take these replicas for its own. */
 export const openHostDirectory = Effect.fnUntraced(function* (keys: HostKeys, owner: Owner) {
   const { directory } = keys
-  yield* tryTo(`create ${directory}`, () => mkdir(removedIn(keys), { recursive: true, mode: 0o700 }))
+  yield* tryTo(`create ${directory}`, () => makeFolder(removedIn(keys), 0o700))
   const file = join(directory, "host.json")
   const stored = yield* readJson(file, HostRecord, "restore it, or delete it")
   if (stored !== undefined && describe(stored) !== describe(owner))

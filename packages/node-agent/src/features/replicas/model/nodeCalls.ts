@@ -78,6 +78,7 @@ const NodeReport = Schema.Struct({
       isBroken: Flag,
       problem: Text,
       isOutdated: Flag,
+      powerCutRisk: Text,
       /** Absent if its node does not look for hangs. */
       isHung: Flag,
       awaitsRoom: Flag,

@@ -9,7 +9,7 @@
 import type { FoundingSource, Replica } from "@coterie/rebalancer"
 import { Effect, Fiber, Semaphore } from "effect"
 
-import { Failed, Refused, type ReplicaFailure } from "../../../runtime/replicaFailure.ts"
+import { Failed, Refused, type ReplicaFailure, warnOf } from "../../../runtime/replicaFailure.ts"
 import { union } from "../model/core/groupIds.ts"
 import { recordedIn } from "../model/core/groupSettings.ts"
 import { asRecoverySource, decodeLocalStates, encodeEndedIds } from "../model/core/lifecycle/codec.ts"
@@ -86,7 +86,12 @@ const firstRecord = (command: BootstrapCommand, { peerAddress }: Replica) => {
 }
 
 const tryToDelete = (proof: DeletionProof | undefined, node: LocalNode, local: LocalReplicas) =>
-  proof === undefined ? Effect.void : Effect.ignore(deleteReplica(proof, node, local))
+  proof === undefined
+    ? Effect.void
+    : deleteReplica(proof, node, local).pipe(
+        Effect.catch(warnOf("an unfinished replica is still there")),
+        Effect.annotateLogs({ group: proof.replica.group, replica: proof.replica.name })
+      )
 
 const createFirst = Effect.fnUntraced(function* (
   command: BootstrapCommand,

@@ -49,6 +49,7 @@ const Listed = Schema.Array(
     isOverLimit: lenient(Schema.Boolean),
     caExpiry: lenient(Schema.String),
     caProblem: lenient(Schema.String),
+    powerCutRisk: lenient(Schema.String),
     defragment: lenient(Schema.Boolean),
     exits: lenient(Exits),
     requireLeader: lenient(Schema.Boolean),

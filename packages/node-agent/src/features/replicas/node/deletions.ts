@@ -23,6 +23,13 @@ export const deleteReplica = Effect.fnUntraced(function* (
   // The proof of an order includes that the replica is not running.
   if (ground._tag !== "order") yield* host.stop(replica)
   yield* host.destroy(replica, { isReplaced: isRedundant })
+  yield* Effect.logInfo("deleted a replica", {
+    event: "replicas.delete",
+    group: replica.group,
+    replica: replica.name,
+    ground: ground._tag,
+    isRedundant
+  })
   const left = yield* local.list
 
   const forget = ({ admitted, records = [] }: Records) => ({
@@ -57,9 +64,8 @@ export const makeTombstoneSweeper = Effect.fnUntraced(function* (
   const sweeping = yield* FiberHandle.make()
   const remove = (proof: DeletionProof) =>
     deleteReplica(proof, node, local).pipe(
-      Effect.andThen(Effect.logInfo("a replica of a deleted group was removed")),
       Effect.catch(warnOf("a replica of a deleted group is still there")),
-      Effect.annotateLogs({ event: "replicas.delete", group: proof.replica.group, replica: proof.replica.name })
+      Effect.annotateLogs({ group: proof.replica.group, replica: proof.replica.name })
     )
   const sweep = (tombstones: EndedIds) =>
     Effect.flatMap(local.list, (listed) => {

@@ -1,5 +1,6 @@
-import { type Rule, rule } from "@coterie/election/rules"
+import { fewOf, type Rule, rule } from "@coterie/election/rules"
 
+import { isWithdrawn } from "../../model/core/lifecycle/ReplicaState.ts"
 import { nextRebuild } from "../../operations/core/nextRebuild.ts"
 import type { Round } from "../../scheduler/core/Round.ts"
 import type { CoordinatedGroup } from "../../state/core/groupStatus.ts"
@@ -45,4 +46,28 @@ const unstable = rule({
   }
 })
 
-export const healthRules: ReadonlyArray<Rule<Round>> = [notRebuilt, unstable]
+const powerCutRisk = rule({
+  code: "replicas.powerCutRisk",
+  level: "note",
+  detect: ({ cluster }: Round) => {
+    const atRisk = [...cluster.groups.values()]
+      .flatMap(({ replicas }) => replicas)
+      .filter((replica) => replica.powerCutRisk !== undefined && !isWithdrawn(replica.localState))
+    return [...Map.groupBy(atRisk, (replica) => replica.powerCutRisk ?? "")].map(([why, replicas]) => ({
+      members: [],
+      subject: why,
+      nodes: [...new Set(replicas.map(({ node }) => node))].toSorted()
+    }))
+  },
+  summary: ({ nodes, subject }) => `a power cut can lose acknowledged writes on ${fewOf(nodes)}, because ${subject}`,
+  remedy: "upgrade rqlite to 9.3.20 or later; before 9.2, it is enough to keep the replicas on ext4 and install chattr",
+  page: {
+    meaning:
+      "rqlite before 9.3.20 does not sync its snapshots. After a power cut within about 30 s of a snapshot, a replica may lack the writes since its previous snapshot, or fail to start. The note blocks nothing.",
+    seen: "The built-in host could not make the snapshots synchronous with `chattr +S`, the file system is not ext4, or that is not enough for this version of rqlite.",
+    remedy:
+      "Upgrade rqlite to 9.3.20 or later. With a version before 9.2, you can instead keep `replicas.host.directory` on ext4 and install `chattr`, which is in the package e2fsprogs. The host tries again every minute."
+  }
+})
+
+export const healthRules: ReadonlyArray<Rule<Round>> = [notRebuilt, unstable, powerCutRisk]

@@ -4,7 +4,8 @@
  *
  * These are all the ways in which a replica's data is deleted. Each has one function below.
  *
- * 1. **The coordinator orders it** (`proofByOrder`), because the replica is `Removed` or `Discarded`.
+ * 1. **The coordinator orders it** (`proofByOrder`), because the replica is `Removed` or `Discarded`. An operator discards
+ *    a replica, and so does the coordinator when it rebuilds a damaged voter.
  * 2. **The registry has a tombstone for its id** (`proofByTombstone`), because an operator has deleted the group, or the
  *    coordinator has abandoned its creation.
  * 3. **It was still joining a group that has been deleted** (`proofByDeletedGroup`).
@@ -14,10 +15,10 @@
  * Nothing else deletes a replica. In particular, a quarantined or orphaned replica keeps its data until an operator
  * discards it or deletes its group, and so does a replica of a voided id.
  *
- * The built-in host does not erase destroyed data at once, but sets it aside (`processHost/removedReplicas.ts`). It
- * erases that data after `keepRemoved`, or when an operator runs `coterie group delete --purge` (`purgeGroup` in
- * `node/deletions.ts`). While its disk is short of space, it also erases data early that `isRedundant`. Backups are no
- * part of a replica, and expire by their own rules.
+ * The built-in host erases a replica at once if it is still founding its group, or has never held data. It sets any
+ * other replica aside (`processHost/removedReplicas.ts`), and erases that data after `keepRemoved`, or when an operator
+ * runs `coterie group delete --purge` (`purgeGroup` in `node/deletions.ts`). While its disk is short of space, it also
+ * erases data early that `isRedundant`. Backups are no part of a replica, and expire by their own rules.
  */
 import type { Replica } from "@coterie/rebalancer"
 

@@ -1,0 +1,59 @@
+/** The snapshots of an rqlite that does not sync them. The trial of replicas cuts the power for real. */
+import { execFileSync } from "node:child_process"
+import { globSync, mkdirSync } from "node:fs"
+
+import { requireCapability } from "@coterie/tools-engines"
+import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
+
+import { temporaryFolder } from "../../temporaryFolder.ts"
+import { holds, rqlite } from "./engines.ts"
+import { backupOf, forTest, machine, until } from "./machine.ts"
+
+const run = (...words) => execFileSync(words[0], words.slice(1), { encoding: "utf8" })
+
+const onDisk = async (type: "ext4" | "tmpfs") => {
+  const folder: string = await forTest(temporaryFolder)
+  const directory = `${folder}/disk`
+  mkdirSync(directory)
+  if (type === "ext4") run("mkfs.ext4", "-q", `${folder}/image`, "200M")
+  const mount = Effect.sync(() => run("mount", "-t", type, type === "ext4" ? `${folder}/image` : type, directory))
+  await forTest(Effect.acquireRelease(mount, () => Effect.sync(() => run("umount", "--lazy", directory))))
+  const node = await machine(rqlite, { folder, host: { directory } })
+  const snapshotsOf = ({ name }) => `${directory}/acme@${name}/data/rsnapshots`
+  const isSynchronous = (replica) => {
+    const files = globSync(`${snapshotsOf(replica)}/*.db`)
+    return files.length > 0 && [snapshotsOf(replica), ...files].every((path) => /^\S*S/.test(run("lsattr", "-d", path)))
+  }
+  return { node, snapshotsOf, isSynchronous }
+}
+
+describe.skipIf(!rqlite.available || !requireCapability("root", "rqlite's snapshots").available)("rqlite 8", () => {
+  it("writes its snapshots synchronously after a restore, after a join, and under a new agent", async () => {
+    const { isSynchronous, node, snapshotsOf } = await onDisk("ext4")
+    const first = await node.found("first")
+    await rqlite.write(first, "a")
+    const restored = await node.found("restored", backupOf(await rqlite.backup(first)))
+    assert.isTrue(isSynchronous(restored))
+
+    const joined = await node.host.prepare("acme", "joined")
+    await rqlite.join(node.host, restored, joined)
+    assert.match(run("lsattr", "-d", snapshotsOf(joined)), /^\S*S/)
+    await holds(rqlite, joined, ["a"])
+
+    // An earlier release has left the replica running without the attribute.
+    await node.halt()
+    run("chattr", "-R", "-S", snapshotsOf(first))
+    await node.boot()
+    await until("the attribute", () => isSynchronous(first))
+    assert.isUndefined((await node.stateOf(first)).powerCutRisk)
+  })
+
+  it("runs on another file system too, and its host reports the risk", async () => {
+    const { node } = await onDisk("tmpfs")
+    const replica = await node.found("first")
+    await rqlite.write(replica, "a")
+    await until("the risk", async () => (await node.stateOf(replica)).powerCutRisk !== undefined)
+    assert.include(await node.stateOf(replica), { isRunning: true, powerCutRisk: "the file system is not ext4" })
+  })
+})
