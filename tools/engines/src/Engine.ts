@@ -13,6 +13,7 @@ export type EngineName =
   | "etcdctl"
   | "etcdutl"
   | "bubblewrap"
+  | "xfsIo"
   | "nats"
   | "redis"
   | "redis8"
@@ -76,6 +77,7 @@ export const engines: Readonly<Record<EngineName, EngineProgram>> = {
     debianPackage: "bubblewrap",
     goTool: false
   },
+  xfsIo: { binary: "xfs_io", variable: "XFS_IO", versionArgument: "-V", debianPackage: "xfsprogs", goTool: false },
   etcdutl: { binary: "etcdutl", variable: "ETCDUTL", versionArgument: "version", goTool: true },
   nats: {
     binary: "nats-server",

@@ -21,6 +21,7 @@ import {
   historyKinds,
   machineAccidents,
   planSteps,
+  powerKinds,
   type Size,
   type StepKind,
   stepKinds,
@@ -34,7 +35,7 @@ import { runSeeds } from "./replicas/runSeeds.ts"
 
 const usage = `usage: npm run trial:replicas -- [--engine ${engineNames.join("|")}]... [--seed N | --seed FIRST-LAST] [--groups N] [--parallel N] [--keep]
   with the example's host: [--rounds N] [--accidents none | KIND,...]
-  with --built-in:         [--unattended [--minutes N | --three-machines | --noise MINUTES | --history | --tenants | --confined]] [--steps KIND,...] [--megabytes N] [--oldest] [--program FILE | --program sources]
+  with --built-in:         [--unattended [--minutes N | --three-machines | --noise MINUTES | --history | --tenants | --confined | --power-cuts]] [--steps KIND,...] [--megabytes N] [--oldest] [--program FILE | --program sources]
   with --applications:     [--steps KIND,...] [--oldest] [--program FILE | --program sources]`
 
 const engineNamed = (given: string) => {
@@ -64,6 +65,7 @@ const readFlags = () =>
       history: { type: "boolean" },
       tenants: { type: "boolean" },
       confined: { type: "boolean" },
+      "power-cuts": { type: "boolean" },
       applications: { type: "boolean" },
       steps: { type: "string" },
       megabytes: { type: "string" },
@@ -109,6 +111,7 @@ const possibleSteps = (flags: Flags): ReadonlyArray<StepKind> => {
   if ("history" in flags) return [...stepKinds, ...historyKinds, "death"]
   if ("tenants" in flags) return tenantKinds
   if ("confined" in flags) return confinedKinds
+  if ("power-cuts" in flags) return powerKinds
   if ("noise" in flags) return falseAlarmKinds
   return "three-machines" in flags ? ailmentKinds : [...ailmentKinds, ...machineAccidents]
 }
@@ -131,6 +134,7 @@ const sizeOf = (flags: Flags): Size => {
     isHistory: flags.history,
     hasTenants: flags.tenants,
     isConfined: flags.confined,
+    hasPowerCuts: flags["power-cuts"],
     hasThreeMachines: ["three-machines", "noise", "tenants"].some((flag) => flag in flags),
     noiseMinutes: flags.noise === undefined ? undefined : wholeNumber("noise", flags.noise),
     minutes: flags.minutes === undefined ? undefined : wholeNumber("minutes", flags.minutes)
@@ -141,6 +145,8 @@ const withBuiltIn = (flags: Flags): Trial => {
   const size = sizeOf(flags)
   if (size.isConfined === true && size.groups < 2)
     throw new Error(`--confined needs at least 2 groups, not ${size.groups}`)
+  if (size.hasPowerCuts === true && locate("xfsIo") === undefined)
+    throw new Error("xfs_io is missing; run npm run engines:install")
   // Each minute may take a new machine, and their network has 253 addresses.
   if ((size.minutes ?? 0) > 240) throw new Error(`--minutes is at most 240, not ${size.minutes}`)
   const options = optionsOf(flags, (engine, seed) => planSteps(engine, seed, size))
@@ -172,7 +178,7 @@ const withApplications = (flags: Flags): Trial => {
 const readCommand = (): Trial => {
   const flags = readFlags()
   requireNamespaces()
-  const [mode, other] = ["minutes", "three-machines", "noise", "history", "tenants", "confined"].filter(
+  const [mode, other] = ["minutes", "three-machines", "noise", "history", "tenants", "confined", "power-cuts"].filter(
     (flag) => flag in flags
   )
   if (mode !== undefined && flags.unattended !== true) throw new Error(`--${mode} needs --unattended`)

@@ -3,6 +3,8 @@ import { execFileSync, spawnSync } from "node:child_process"
 import fs from "node:fs"
 import { join } from "node:path"
 
+import { locate } from "@coterie/tools-engines"
+
 const run = (program: string, ...words: ReadonlyArray<string>): string =>
   execFileSync(program, words, { encoding: "utf8" }).trim()
 
@@ -23,7 +25,7 @@ export class DataDisk {
   readonly path: string
   isDead: boolean = false
   readonly #image: string
-  readonly #device: string
+  #device: string
 
   constructor(path: string, megabytes: number) {
     this.path = path
@@ -31,8 +33,41 @@ export class DataDisk {
     fs.mkdirSync(path, { recursive: true })
     // The replicas run as root, so no blocks are reserved for it.
     run("mkfs.ext4", "-q", "-m", "0", this.#image, `${megabytes}M`)
-    run("mount", "-o", "loop,errors=remount-ro", this.#image, path)
-    this.#device = run("findmnt", "--noheadings", "--output", "SOURCE", "--mountpoint", path)
+    this.#device = this.#mount("")
+  }
+
+  /**
+   * The file system forgets what was not synced, and takes no more writes. Throws unless the path still shows this
+   * disk.
+   */
+  cutPower(): void {
+    const root = fs.openSync(this.path, "r")
+    try {
+      // The request hits whichever file system holds the directory, so check and request use one descriptor.
+      if (fs.fstatSync(root).dev !== fs.statSync(this.#device).rdev) throw new Error(`${this.path} is not mounted`)
+      const words = ["-x", "-c", "shutdown", "/proc/self/fd/3"]
+      execFileSync(locate("xfsIo") ?? "xfs_io", words, { stdio: ["ignore", "pipe", "pipe", root] })
+    } finally {
+      fs.closeSync(root)
+    }
+  }
+
+  /**
+   * Mounts what has survived `cutPower`. The other machines' namespaces still hold the old file system and its device,
+   * so the disk continues as a copy.
+   */
+  restorePower(): void {
+    run("umount", "--lazy", this.path)
+    run("cp", "--sparse=always", this.#image, `${this.#image}.next`)
+    fs.renameSync(`${this.#image}.next`, this.#image)
+    // Without regular commits of the journal, the next cut also loses the renames that nothing has synced.
+    this.#device = this.#mount(",commit=120")
+  }
+
+  /** Returns the device. */
+  #mount(options: string): string {
+    run("mount", "-o", `loop,errors=remount-ro${options}`, this.#image, this.path)
+    return run("findmnt", "--noheadings", "--output", "SOURCE", "--mountpoint", this.path)
   }
 
   /** From now on, the device fails every read and write. */

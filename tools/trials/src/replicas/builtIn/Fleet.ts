@@ -166,6 +166,15 @@ export class Fleet {
     return machine.powerOff()
   }
 
+  /** Cuts their power, and boots them again. They count as out until the cluster is next at rest. */
+  async cutPower(machines: ReadonlyArray<Machine>): Promise<void> {
+    this.timeline.note(`power cut at ${listed(machines.map(({ id }) => id))}`)
+    for (const machine of machines) this.beginOutage(machine)
+    await Machine.cutPower(machines)
+    await Promise.all(machines.map((machine) => this.start(machine)))
+    this.timeline.note("the power is back")
+  }
+
   /** Drops the packets between it and the other machines, while clients reach both sides. Returns the repair. */
   cut(machine: Machine): () => void {
     const others = this.machines.filter((other) => other !== machine)
@@ -196,8 +205,15 @@ export class Fleet {
     this.timeline.note(`the ${kind} is over`)
   }
 
-  /** Types the command at one machine after the other, until it has done its work. Gives the machine that said so. */
+  /** As `enter`. In a seed with power cuts, all machines then lose their power. */
   async command(line: string, choice: number): Promise<Machine> {
+    const at = await this.enter(line, choice)
+    if (this.#job.plan.hasPowerCuts === true) await this.cutPower(this.machinesOn)
+    return at
+  }
+
+  /** Types the command at one machine after the other, until it has done its work. Gives the machine that said so. */
+  async enter(line: string, choice: number): Promise<Machine> {
     let attempt = choice
     return this.eventually(`coterie ${line} did not succeed`, async () => {
       const machine = itemOf(this.machinesOn, attempt++)
@@ -358,7 +374,8 @@ export class Fleet {
     const machine = new Machine(`n${this.#byId.size + 1}`, folder, coterie)
     const megabytes = 500 * (plan.groups + 1)
     const hasOneDisk = plan.hasThreeMachines === true
-    if (hasOneDisk || plan.steps.some(({ kind }) => kind === "hungDisk")) machine.addSystemDisk(megabytes)
+    if (hasOneDisk || plan.hasPowerCuts === true || plan.steps.some(({ kind }) => kind === "hungDisk"))
+      machine.addSystemDisk(megabytes)
     if (!hasOneDisk && isUnattended(plan)) machine.addDataDisk(megabytes)
     this.machines.push(machine)
     this.#byId.set(machine.id, machine)

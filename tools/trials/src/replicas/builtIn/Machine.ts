@@ -122,6 +122,7 @@ export class Machine {
   addSystemDisk(megabytes: number): void {
     this.#systemDisk = new DataDisk(join(this.#disk, "lib"), megabytes)
     fs.mkdirSync(this.pathOf("replicas"), { recursive: true })
+    execFileSync("sync", ["--file-system", this.#systemDisk.path])
   }
 
   /** Returns the repair. */
@@ -190,6 +191,23 @@ export class Machine {
     await this.#power.kill()
     await pollUntil(() => this.#pids()[0], { timeoutMillis: 30_000 })
     await this.crashAgent()
+  }
+
+  /**
+   * As `powerOff` for all of them at once, but their disks also lose what was not synced. It blocks until the disks are
+   * back, so the trial never takes a disk without power for deleted data.
+   */
+  static async cutPower(machines: ReadonlyArray<Machine>): Promise<void> {
+    const disks = machines.flatMap((one) => [one.#systemDisk ?? [], one.#dataDisk ?? []].flat())
+    const signalAll = (signal: NodeJS.Signals) => {
+      for (const machine of machines) machine.#eachProcess((pid) => [process.kill(Number(pid), signal)])
+    }
+    // No process may see its disk fail.
+    signalAll("SIGSTOP")
+    for (const disk of disks) disk.cutPower()
+    signalAll("SIGKILL")
+    for (const disk of disks) disk.restorePower()
+    await Promise.all(machines.map((machine) => machine.powerOff()))
   }
 
   /** Empties its disks while it is off. It gets other ports, because the trial tells replicas apart by their URLs. */

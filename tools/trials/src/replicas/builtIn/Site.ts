@@ -56,6 +56,16 @@ const flags: Record<EngineName, ReadonlyArray<string>> = {
   ]
 }
 
+/** A power cut then always comes soon after a snapshot, and a new replica gets one. */
+const frequentSnapshots: Record<EngineName, ReadonlyArray<string>> = {
+  etcd: ["--snapshot-count=16"],
+  rqlite: ["-raft-snap=16", "-raft-snap-int=2s"]
+}
+
+/** The host syncs a replica at each backup, which would hide what a power cut does to the engine's own snapshots. */
+const backupTimesOf = ({ hasPowerCuts, minutes }: Plan) =>
+  hasPowerCuts === true ? { every: "12h", keep: "3d" } : { every: minutes === undefined ? "15s" : "1m", keep: "5m" }
+
 /** The host points them at its copies of the certificates, and at a file with the group's CA. */
 const rewrittenFlags = /^(-http-ca-cert|--trusted-ca-file)=|\/node\.(pem|key)$/
 
@@ -160,14 +170,16 @@ export class Site {
         profiles: {
           default: {
             program: this.#engine === "etcd" ? "etcd" : "rqlited",
-            flags: flags[this.#engine],
+            flags: [
+              ...flags[this.#engine],
+              ...(this.#plan.hasPowerCuts === true ? frequentSnapshots[this.#engine] : [])
+            ],
             ...(this.#plan.isConfined === true && { confine: true }),
             ...(isUnattended(this.#plan) && {
               requireLeader: true,
               backup: {
                 directory: "/var/lib/coterie/backups",
-                every: this.#plan.minutes === undefined ? "15s" : "1m",
-                keep: "5m"
+                ...backupTimesOf(this.#plan)
               }
             }),
             ...(this.#engine === "etcd" && { defragment: true })

@@ -79,7 +79,7 @@ const restore: Run = async (fleet, { choice }, { hasTenants = false }) => {
 }
 
 /** Each group gives up a follower. Without a spare machine, it is rebuilt on its own. */
-const discard: Run = async (fleet, { choice }) => {
+const discard: Run = async (fleet, { choice }, { hasPowerCuts }) => {
   const discardIn = async ({ name, tenant }: Group) => {
     const follower = itemOf((await fleet.replicasOf(name, itemOf(fleet.machinesOn, 0))).slice(1), choice)
     const machine = fleet.machineOf(follower.name)
@@ -89,7 +89,9 @@ const discard: Run = async (fleet, { choice }) => {
       tenant.voters.some(({ url }) => url === follower.url) ? "it still votes" : fleet.lackOfVoters()
     )
   }
-  await Promise.all([...fleet.groups.values()].map(discardIn))
+  // Two power cuts must not overlap.
+  if (hasPowerCuts === true) for (const group of fleet.groups.values()) await discardIn(group)
+  else await Promise.all([...fleet.groups.values()].map(discardIn))
 }
 
 /** By kind. */

@@ -12,11 +12,12 @@ import { auditBackups, readBackups } from "./auditBackups.ts"
 import { auditIsolation } from "./auditIsolation.ts"
 import { auditDrift, auditStatus } from "./auditStatus.ts"
 import type { History } from "./core/judge.ts"
-import { isAccident, isAilment, isFullDisk, isUnattended } from "./core/planSteps.ts"
+import { isAccident, isAilment, isFullDisk, isPowerCut, isUnattended } from "./core/planSteps.ts"
 import { makeNoise } from "./falseAlarms.ts"
 import { Fleet } from "./Fleet.ts"
 import { fillDisks } from "./fullDisks.ts"
 import { startNetwork } from "./Machine.ts"
+import { powerCuts } from "./powerCuts.ts"
 import type { SeedJob } from "./Site.ts"
 import { soak } from "./soak.ts"
 import { createGroup, steps } from "./steps.ts"
@@ -34,10 +35,12 @@ const runSteps = async (fleet: Fleet): Promise<void> => {
     else if (isFullDisk(kind)) await fillDisks(fleet, kind, choice, fault)
     else if (isAilment(kind)) await ail(fleet, kind, choice, plan)
     else if (isAccident(kind)) await suffer(fleet, kind, choice)
+    else if (isPowerCut(kind)) await powerCuts[kind](fleet, choice)
     else await steps[kind](fleet, step, plan)
     await fleet.settle()
     await fleet.audit()
-    if (!isUnattended(plan)) continue
+    if (plan.hasPowerCuts === true) await readBackups(fleet, plan)
+    if (!isUnattended(plan) || plan.hasPowerCuts === true) continue
     if (plan.isConfined === true) await auditIsolation(fleet, plan)
     await auditBackups(fleet, plan)
     // A dead machine is rightly reported, and so are four voters in three zones.
@@ -53,7 +56,10 @@ const runSeed = async (fleet: Fleet): Promise<History> => {
   let unsettled: string | undefined
   try {
     await Promise.all(fleet.machines.map((machine) => fleet.start(machine)))
-    await Promise.all(Array.from({ length: plan.groups }, (_, index) => createGroup(fleet, `t${index + 1}`, index)))
+    const create = (index: number) => createGroup(fleet, `t${index + 1}`, index)
+    // Two power cuts must not overlap.
+    if (plan.hasPowerCuts === true) for (let index = 0; index < plan.groups; index++) await create(index)
+    else await Promise.all(Array.from({ length: plan.groups }, (_, index) => create(index)))
     await fleet.settle()
     await (plan.minutes === undefined ? runSteps(fleet) : soak(fleet, job, plan.minutes))
   } catch (error) {

@@ -48,3 +48,14 @@ it.live.skipIf(gates.some(({ available }) => !available))(
     }),
   960_000
 )
+
+it.live.skipIf([...gates, requireEngine("xfsIo", suite)].some(({ available }) => !available))(
+  "a group of rqlite keeps its writes in power cuts under load, in a move, and after a backup and a restore",
+  () =>
+    Effect.gen(function* () {
+      const plan = planSteps("rqlite", 1, { groups: 1, megabytes: 0, hasPowerCuts: true })
+      const [result] = yield* runBuiltInSeeds({ plans: [plan], parallel: 1 })
+      assert.isEmpty(result.failures, describeBuiltInSeed(result))
+    }),
+  960_000
+)

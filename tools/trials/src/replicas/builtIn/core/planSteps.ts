@@ -56,6 +56,17 @@ export const tenantKinds: ReadonlyArray<StepKind> = [...fullDiskKinds, "discard"
 /** A seed with confined replicas takes these steps, in this order. */
 export const confinedKinds: ReadonlyArray<StepKind> = ["restartAgents", "reboot", "move", "restore", "recover"]
 
+const powerCutKinds = ["cutAll", "cutOne", "cutInMove"] as const
+
+/** A power cut under writes. `powerCuts.ts` describes each. */
+export type PowerCutKind = (typeof powerCutKinds)[number]
+
+/** Any three seeds in a row have a power cut after every command. */
+const commandSeries = [["grow", "shrink", "delete"], ["restore"], ["recover", "discard"]] as const
+
+/** What a seed with power cuts can have. */
+export const powerKinds: ReadonlyArray<StepKind> = [...powerCutKinds, ...commandSeries.flat()]
+
 /** Only a history and a seed with real tenants or confined replicas have these. `history.ts` describes each. */
 export const historyKinds = ["zoneOutage", "reinstall", "restore", "replace", "discard"] as const
 
@@ -69,15 +80,18 @@ export type StepKind =
   | AccidentKind
   | AilmentKind
   | FullDiskKind
+  | PowerCutKind
   | (typeof falseAlarmKinds)[number]
 
 export const isAilment = (kind: StepKind): kind is AilmentKind => ailmentKinds.some((one) => one === kind)
 
 export const isFullDisk = (kind: StepKind): kind is FullDiskKind => fullDiskKinds.some((one) => one === kind)
 
+export const isPowerCut = (kind: StepKind): kind is PowerCutKind => powerCutKinds.some((one) => one === kind)
+
 /** Its machines have disks that can fail, and take backups. */
-export const isUnattended = ({ isConfined = false, isHistory = false, steps }: Plan): boolean =>
-  isConfined || isHistory || steps.some(({ kind }) => !stepKinds.some((one) => one === kind))
+export const isUnattended = ({ hasPowerCuts = false, isConfined = false, isHistory = false, steps }: Plan): boolean =>
+  hasPowerCuts || isConfined || isHistory || steps.some(({ kind }) => !stepKinds.some((one) => one === kind))
 
 /** No command belongs to such a step. */
 export const isAccident = (kind: StepKind): kind is AccidentKind => machineAccidents.some((one) => one === kind)
@@ -122,6 +136,8 @@ export interface Plan {
   readonly hasTenants?: boolean | undefined
   /** The profile confines its replicas, each group has a CA and a size limit, and the status must be ok after each step. */
   readonly isConfined?: boolean | undefined
+  /** The disks lose what was not synced, in the steps of `powerCuts.ts` and after each command. */
+  readonly hasPowerCuts?: boolean | undefined
   /** How long the step `noise` lasts. */
   readonly noiseMinutes?: number | undefined
 }
@@ -129,7 +145,15 @@ export interface Plan {
 /** Without `steps`, the seed has every kind but `move` and `defragment`, in an order of its own. */
 export interface Size extends Pick<
   Plan,
-  "groups" | "hasTenants" | "hasThreeMachines" | "isConfined" | "isHistory" | "megabytes" | "minutes" | "noiseMinutes"
+  | "groups"
+  | "hasPowerCuts"
+  | "hasTenants"
+  | "hasThreeMachines"
+  | "isConfined"
+  | "isHistory"
+  | "megabytes"
+  | "minutes"
+  | "noiseMinutes"
 > {
   readonly steps?: ReadonlyArray<StepKind> | undefined
   /** The seed has ailments and accidents instead. */
@@ -192,6 +216,13 @@ const planTenants = (seed: number, steps: Size["steps"]): ReadonlyArray<Step> =>
   )
 }
 
+/** The seeds take turns at cutting one machine or all in a move. */
+const planPowerCuts = (seed: number, steps: Size["steps"]): ReadonlyArray<Step> => {
+  const draw = drawFrom(seed)
+  const kinds = steps ?? [...powerCutKinds, ...(commandSeries[seed % commandSeries.length] ?? [])]
+  return kinds.map((kind) => ({ kind, choice: 2 * draw.below(30) + (seed % 2) }))
+}
+
 /** The kinds of fault take turns. */
 export const planSteps = (
   engine: EngineName,
@@ -199,6 +230,7 @@ export const planSteps = (
   { isUnattended: hasAccidents = false, steps, ...size }: Size
 ): Plan => {
   if (size.hasTenants === true) return { engine, seed, ...size, steps: planTenants(seed, steps) }
+  if (size.hasPowerCuts === true) return { engine, seed, ...size, steps: planPowerCuts(seed, steps) }
   const draw = drawFrom(seed)
   const { hasThreeMachines = false, minutes } = size
   const ailments = hasAccidents && minutes === undefined ? (ailmentSeries[seed % ailmentSeries.length] ?? []) : []
