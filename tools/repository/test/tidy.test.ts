@@ -4,6 +4,7 @@ import { posix } from "node:path"
 import { assert, describe, it } from "vitest"
 
 import { services, undocumentedExports } from "../src/Exports.ts"
+import { importsOf } from "../src/importCircles.ts"
 import { publicExports } from "../src/publicExports.ts"
 import { read, repositoryFiles } from "../src/Sources.ts"
 
@@ -67,6 +68,22 @@ describe("repository", () => {
             .map((target) => `${path} imports ${target}`)
         )
     )
+    assert.deepStrictEqual(wrong, [])
+  })
+
+  it("lets each directory of shards import only those below it", () => {
+    const root = "packages/rebalancer/src/shards/"
+    const floors = "core model calls streams coordinator host standbys node kinds promises api run memory".split(" ")
+    const floorOf = (path: string) => floors.findIndex((name) => path.startsWith(`${root}${name}/`))
+    const wrong = sources
+      .filter((path) => path.startsWith(root))
+      .flatMap((path) =>
+        floorOf(path) < 0
+          ? [`${path} is in none of the directories`]
+          : importsOf(path, read(path))
+              .filter((target) => floorOf(target) > floorOf(path))
+              .map((target) => `${path} imports ${target}`)
+      )
     assert.deepStrictEqual(wrong, [])
   })
 

@@ -4,6 +4,7 @@ import { mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { createInterface } from "node:readline"
+import { setInterval } from "node:timers/promises"
 import { fileURLToPath } from "node:url"
 
 import { freePorts } from "@coterie/tools-engines"
@@ -23,7 +24,12 @@ const start = (cwd: string, ports: ReadonlyArray<number>) => {
     if (done === true) throw new Error("the process has ended")
     return /^(ready|inbox|failed)/.test(value) ? value : read()
   }
-  return { kill, read, ask: (line: string) => (child.stdin.write(`${line}\n`), read()) }
+  return {
+    kill,
+    stop: () => (child.kill("SIGTERM"), exited),
+    read,
+    ask: (line: string) => (child.stdin.write(`${line}\n`), read())
+  }
 }
 
 it(
@@ -48,3 +54,29 @@ it(
     }
   }
 )
+
+it("no join fails in ten orderly restarts at 40 joins a second", { timeout: 600_000 }, async () => {
+  const folder = mkdtempSync(join(tmpdir(), "coterie-lobby-"))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  const ports = await freePorts(3)
+  const startAt = (port: number) => start(folder, [port, ...ports.filter((other) => other !== port)])
+  const nodes = ports.map(startAt)
+  await Promise.all(nodes.map(({ read }) => read()))
+  let joins = 0
+  for (let round = 0; round < 10; round++) {
+    const restarted = round % 3
+    const others = nodes.filter((_, index) => index !== restarted)
+    const restart = { isOver: false }
+    const ready = nodes[restarted]
+      .stop()
+      .then(() => (nodes[restarted] = startAt(ports[restarted])).read())
+      .finally(() => (restart.isOver = true))
+    const inboxes = []
+    for await (const _ of setInterval(25)) {
+      inboxes.push(others[joins % 2].ask(`u${joins} r${joins++}`))
+      if (restart.isOver) break
+    }
+    expect(await ready).toBe("ready")
+    expect((await Promise.all(inboxes)).filter((line) => !line.startsWith("inbox"))).toEqual([])
+  }
+})

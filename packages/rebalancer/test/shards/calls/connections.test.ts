@@ -169,3 +169,23 @@ it("an owner makes no further answers for a caller that does not read", async ()
   near.resume()
   expect(await Promise.all(calls)).toHaveLength(30)
 })
+
+const context = { label: [1_700_000_000_000, 2], span: { traceId: "a1", spanId: "b2", sampled: false } }
+
+it("a call brings its label and its span to the owner", async () => {
+  const deliver = vi.fn<Send>((_, onReply) => refuse(onReply, notMine))
+  await connect(deliver).call(context)
+  expect(deliver.mock.calls[0][0]).toMatchObject(context)
+})
+
+it("an owner of release 1.7, which fails on an eighth element of a call's head, gets none", async () => {
+  const [near, far] = duplexPair()
+  const outbound = makeOutboundConnection(timing)
+  outbound.open(near)
+  onTestFinished(outbound.destroy)
+  outbound.send({ ...attempt, ...context }, () => undefined)
+  far.write(writeBatch({ parts: ['["Hello"]', ""], bytesMax: 100 }))
+  let received = ""
+  far.on("data", (chunk) => (received += chunk))
+  await vi.waitFor(() => expect(received).toContain('["Call",0,"rooms",1,"é","a",5]'), 60_000)
+})

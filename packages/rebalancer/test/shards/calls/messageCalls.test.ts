@@ -82,3 +82,36 @@ describe("a caller of an earlier release", () => {
     })
   )
 })
+
+describe("a message between two processes of this release", () => {
+  const attempt = { name: "rooms", shard: 0, key: "k", from: "a", question: "1", waitMillis: 0 }
+  const start = Effect.fnUntraced(function* (deliver: Send) {
+    const cluster = yield* TestCluster.make({ nodes: ["a", "b"], layer: () => Layer.empty })
+    yield* cluster.run("b", useMessageCalls("rooms", deliver))
+    return { cluster, ...(yield* cluster.run("a", useMessageCalls("rooms", deliver))) }
+  })
+
+  it.effect("brings the call's label and span, unless only the request fits the limit", () =>
+    Effect.gen(function* () {
+      const context = { label: [5, 0], span: { traceId: "a".repeat(32), spanId: "b".repeat(16), sampled: true } }
+      const seen = []
+      const { cluster, sendTo } = yield* start(({ label, span }) => (seen.push({ label, span }), () => true))
+      for (const question of ["1", encodeValue("x".repeat(65_450))])
+        sendTo("b")({ ...attempt, ...context, question }, () => undefined)
+      yield* cluster.until(Effect.sync(() => seen.length === 2))
+      assert.sameDeepMembers(seen, [context, { label: undefined, span: undefined }])
+    })
+  )
+
+  it.effect("is taken back when its shard has moved, but only while it waits for its turn", () =>
+    Effect.gen(function* () {
+      let started = 0
+      const { cluster, recall, sendTo } = yield* start(() => (started++, () => true))
+      const replies = []
+      for (let index = 0; index < 35; index++) sendTo("b")(attempt, ({ _tag }) => replies.push(_tag))
+      yield* cluster.until(Effect.sync(() => started === 32))
+      recall(() => true)
+      assert.deepStrictEqual(replies, ["Retry", "Retry", "Retry"])
+    })
+  )
+})

@@ -1,0 +1,209 @@
+/** What becomes of calls and handlers when their shard moves. */
+import { TestCluster } from "@coterie/election/testing"
+import { assert, describe, it } from "@effect/vitest"
+import { Clock, Duration, Effect, Fiber, Logger, Schedule, Stream } from "effect"
+
+import { ShardKind, shardOfKey } from "../../../src/index.ts"
+
+const Steps = ShardKind.make({ name: "steps", shards: 3, request: ShardKind.unchecked() })
+const patiently = { timeout: "60 seconds" } as const
+const quietly = (test) => Effect.gen(test).pipe(Effect.scoped, Effect.provide(Logger.layer([])))
+const millisOf = (effect) => Effect.map(Effect.timed(effect), ([time]) => Duration.toMillis(time))
+
+/** A request is a list: a number is a pause in ms, and `[key, request]` a call. */
+const perform = (steps) =>
+  Effect.as(
+    Effect.forEach(steps, (step) => (typeof step === "number" ? Effect.sleep(step) : Steps.call(...step))),
+    null
+  )
+
+/** Starts three nodes with one shard each. `here` are keys of the shard that `drain` moves, and `there` of another. */
+const start = Effect.fnUntraced(function* (run, options = {}) {
+  const cluster = yield* TestCluster.make({ layer: (self) => Steps.layer({ ...options, run: () => run(self) }) })
+  const steps = yield* cluster.run(
+    "a",
+    Steps.use((own) => Effect.as(own.ready, own))
+  )
+  const leader = yield* cluster.leader
+  const [leaver, other] = ["a", "b", "c"].filter((node) => node !== leader)
+  const keys = Array.from({ length: 60 }, (_, index) => `k${index}`)
+  const owners = yield* Effect.forEach(keys, (key) => steps.ownerOf(key))
+  const keysAt = (node) => keys.filter((_, index) => owners[index].owner === node)
+  return {
+    cluster,
+    leaver,
+    here: keysAt(leaver),
+    there: keysAt(other),
+    send: (effect) => cluster.run(other, Effect.forkScoped(effect)),
+    join: (fiber) => cluster.run(other, Fiber.join(fiber)),
+    /** Returns how long it took, in ms. */
+    drain: cluster.run(leaver, millisOf(Steps.use((own) => own.drain)))
+  }
+})
+
+const serve = (options?) => () => Steps.answer(({ question }) => perform(question), options)
+
+describe("a leaving shard", () => {
+  it.effect("takes a call that comes back to it through another process", () =>
+    quietly(function* () {
+      const { drain, here, join, send, there } = yield* start(serve())
+      const call = yield* send(millisOf(Steps.call(here[0], [500, [there[0], [[here[1], []]]]], patiently)))
+      yield* drain
+      assert.isBelow(yield* join(call), 1000)
+    })
+  )
+
+  it.effect("takes at once the calls of a handler that it took while leaving", () =>
+    quietly(function* () {
+      const { drain, here, join, send, there } = yield* start(serve())
+      yield* send(Steps.call(here[0], [600]))
+      const late = [here[1], [600, [there[1], [[here[2], []]]]]]
+      const call = yield* send(millisOf(Steps.call(there[0], [400, late], patiently)))
+      yield* drain
+      assert.isBelow(yield* join(call), 1600)
+    })
+  )
+
+  it.effect("ends a deadlock in which earlier work waits for a key that later work holds", () =>
+    quietly(function* () {
+      const { drain, here, join, send, there } = yield* start(serve({ oneAtATime: true }))
+      yield* send(Steps.call(here[0], [600]))
+      const earlier = yield* send(Steps.call(there[0], [400, [here[1], [600, [there[1], []]]]], patiently))
+      const later = yield* send(Effect.delay(Steps.call(there[1], [600, [here[2], []]], patiently), 500))
+      assert.isAbove(yield* drain, 2000)
+      yield* Effect.forEach([earlier, later], join)
+    })
+  )
+
+  it.effect("makes calls from outside wait for its next owner", () =>
+    quietly(function* () {
+      const run = (self) => Steps.answer(({ question }) => Effect.as(perform(question), self))
+      const { drain, here, join, leaver, send } = yield* start(run)
+      yield* send(Steps.call(here[0], [1000]))
+      const call = yield* send(Effect.delay(Steps.call(here[1], []), 500))
+      yield* drain
+      assert.notStrictEqual(yield* join(call), leaver)
+    })
+  )
+
+  const keepCalling = (key) =>
+    Effect.repeat(Effect.forkScoped(Effect.ignore(Steps.call(key, [300]))), Schedule.spaced(50))
+
+  it.effect.each([
+    ["handlers elsewhere", (key) => perform([[key, [300]]]), true],
+    ["a fiber that has outlived its handler", (key) => Effect.as(Effect.forkScoped(keepCalling(key)), null), false]
+  ])("is not held up by the steady calls of %s", ([, handle, isRepeated]) =>
+    quietly(function* () {
+      const run = () => Steps.answer(({ question }) => (Array.isArray(question) ? perform(question) : handle(question)))
+      const { cluster, drain, here, send, there } = yield* start(run)
+      // So deep that the handler's calls all have one label.
+      const deep = Array.from({ length: 20 }).reduce((request) => [[there[0], request]], here[0])
+      const call = Effect.forkScoped(Steps.call(there[0], isRepeated ? here[0] : deep))
+      yield* send(isRepeated ? Effect.repeat(call, Schedule.spaced(50)) : call)
+      yield* cluster.advance("1 second")
+      assert.isBelow(yield* drain, 1500)
+    })
+  )
+
+  it.effect("is not held up by its own workers", () =>
+    quietly(function* () {
+      const keys = Array.from({ length: 60 }, (_, index) => `k${index}`)
+      const targets = [0, 1, 2].map((shard) => keys.find((key) => shardOfKey(key, 3) === shard))
+      const workers = Effect.forEach(targets, (key) => Effect.forkScoped(keepCalling(key)))
+      const { drain } = yield* start(() => Effect.andThen(serve()(), workers))
+      assert.isBelow(yield* drain, 1500)
+    })
+  )
+})
+
+describe("the next owner of a shard", () => {
+  /** Notes when a shard starts, and when a handler has cleaned up. */
+  const startWatched = Effect.fnUntraced(function* (cleanUp, options?) {
+    const events = []
+    const note = (event) => Effect.sync(() => void events.push(event))
+    const hang = Effect.ensuring(Effect.never, Effect.andThen(cleanUp, note("cleaned up")))
+    const run = () =>
+      Effect.all([note("started"), Steps.answer(() => hang), Steps.stream(() => Stream.fromEffect(hang))])
+    const started = yield* start(run, options)
+    events.length = 0
+    return { ...started, events }
+  })
+
+  it.effect("starts after a handler that was interrupted for the move has cleaned up", () =>
+    quietly(function* () {
+      const { cluster, drain, events, here, join, send } = yield* startWatched(Effect.sleep("4 seconds"))
+      const call = yield* send(Effect.timed(Effect.flip(Steps.call(here[0], null, patiently))))
+      yield* drain
+      yield* cluster.until(Effect.sync(() => events.length === 2))
+      assert.deepStrictEqual(events, ["cleaned up", "started"])
+      const [time, failure] = yield* join(call)
+      assert.include(failure, { code: "ownerLost" })
+      assert.isBelow(Duration.toSeconds(time), 11, "its caller does not wait for that")
+    })
+  )
+
+  it.effect("starts after a stream's finalizers", () =>
+    quietly(function* () {
+      const { cluster, drain, events, here, send } = yield* startWatched(Effect.sleep("1 second"))
+      yield* send(Stream.runDrain(Steps.subscribe(here[0], null)))
+      yield* cluster.advance(200)
+      yield* drain
+      yield* cluster.until(Effect.sync(() => events.length === 2))
+      assert.deepStrictEqual(events, ["cleaned up", "started"])
+    })
+  )
+
+  it.effect("does not wait for a cleanup beyond the time of a stop", () =>
+    quietly(function* () {
+      const started = yield* startWatched(Effect.sleep("30 seconds"), { handOver: "2 seconds" })
+      const { cluster, events, here, leaver, send } = started
+      yield* send(Effect.ignore(Steps.call(here[0], null, patiently)))
+      yield* cluster.advance(200)
+      const sinceMillis = yield* Clock.currentTimeMillis
+      yield* Effect.forkScoped(cluster.stop(leaver))
+      yield* cluster.until(Effect.sync(() => events.length > 0))
+      assert.deepStrictEqual(events, ["started"])
+      assert.isBelow((yield* Clock.currentTimeMillis) - sinceMillis, 4000)
+    })
+  )
+})
+
+it.effect("a call that waits for a connection to a dead owner goes to the next owner as soon as there is one", () =>
+  quietly(function* () {
+    const run = () =>
+      Effect.flatMap(Clock.currentTimeMillis, (startMillis) =>
+        Steps.answer(() => Effect.map(Clock.currentTimeMillis, (nowMillis) => nowMillis - startMillis))
+      )
+    const { cluster, here, join, leaver, send } = yield* start(run)
+    yield* cluster.crash(leaver)
+    // One of them begins to connect shortly before the failover.
+    const calls = yield* send(
+      Effect.forEach(
+        Array.from({ length: 60 }, (_, index) => index * 100),
+        (delay) => Effect.delay(Steps.call(here[0], null, patiently), delay),
+        { concurrency: "unbounded" }
+      )
+    )
+    assert.isBelow(Math.max(...(yield* join(calls))), 500)
+  })
+)
+
+it.effect("with `expect`, a new coordinator spreads the shards that one process has kept", () =>
+  quietly(function* () {
+    const counts = { a: 0, b: 0, c: 0 }
+    const count = (self) =>
+      Effect.acquireRelease(
+        Effect.sync(() => counts[self]++),
+        () => Effect.sync(() => counts[self]--)
+      )
+    const cluster = yield* TestCluster.make({
+      membership: "heartbeats",
+      layer: (self) => Steps.layer({ expect: 3, run: () => count(self) })
+    })
+    yield* cluster.advance("6 seconds")
+    yield* Effect.forEach(["b", "a"], cluster.stop)
+    assert.deepStrictEqual(counts, { a: 0, b: 0, c: 3 })
+    yield* Effect.forEach(["a", "b"], cluster.start)
+    yield* cluster.until(Effect.sync(() => counts.a === 1 && counts.b === 1))
+  })
+)

@@ -1,0 +1,15 @@
+import { assert, it } from "vitest"
+
+import { callsReport, replay } from "../../src/calls/cli.ts"
+import { seedCount } from "../seedCount.ts"
+
+// A run takes a few seconds, and the first seeds cover each kind of change.
+it.each([
+  { api: "kinds", skewMillis: 0, runs: Math.max(3, seedCount(20)) },
+  { api: "kinds", skewMillis: 10_000, runs: seedCount(10) },
+  { api: "runShards", skewMillis: 0, runs: seedCount(4) }
+])("no call of $api fails in an orderly move, with clocks $skewMillis ms apart", { timeout: 900_000 }, async (runs) => {
+  const report = await callsReport({ ...runs, firstSeed: 1 })
+  assert.isUndefined(replay(report))
+  assert.isAbove(report.trees, 0)
+})
