@@ -2,6 +2,7 @@
  * Where one shard's calls, streams and connections are handled while this process owns it. Each attempt gets one reply,
  * and runs the handler at most once.
  */
+import { monotonicMillisOf } from "@coterie/membership"
 import { type Alarm, makeAlarm } from "@coterie/membership/alarm"
 import { Cause, type Clock, Context, Effect, Latch, type Scope } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
@@ -75,6 +76,8 @@ export class RequestHandler extends Context.Service<
      * handlers of all its shards.
      */
     readonly close: (group?: StopGroup) => void
+    /** When `close` was first called. */
+    readonly closedAtMillis: () => number | undefined
     /** Starts no further handler. */
     readonly seal: () => void
     /** Takes no further call, aborts the handlers that run, and tells their callers that the outcome is unknown. */
@@ -208,6 +211,7 @@ export const makeRequestHandler = (options: RequestHandlerOptions): RequestHandl
     ),
     explainWait: (why) => (state.whyWaiting = why),
     close: (group) => close(state, group),
+    closedAtMillis: () => handlers.closedAtMillis,
     seal: () => seal(state),
     cut: () => cut(state),
     idle: handlers.isIdle
@@ -216,6 +220,7 @@ export const makeRequestHandler = (options: RequestHandlerOptions): RequestHandl
 
 const close = (state: State, group?: StopGroup): void => {
   state.group = group
+  state.handlers.closedAtMillis ??= monotonicMillisOf(state.clock)
   if (!state.isClosed.openUnsafe()) return
   state.onClose?.()
   state.stuckAlarm?.clear()

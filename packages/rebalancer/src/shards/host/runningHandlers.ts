@@ -11,8 +11,10 @@
  *    calls have no label.
  * 2. The call's label comes no later than that of a running handler. So the earliest work in the cluster can always go on,
  *    and the shard still becomes idle, because it takes nothing later than what it has.
- * 3. A handler may have waited 2 s for a call of this shard. That ends the rare deadlock in which earlier work waits in a
- *    key's queue behind later work. Async handlers have no labels, so they rely on it more often.
+ * 3. A handler may have waited 2 s for a call of this shard. That ends the deadlock in which earlier work waits in a key's
+ *    queue behind later work. Async handlers have no labels, so they rely on it more often. In the first second of
+ *    leaving, 250 ms suffice, because a stall of 2 s can flood the queues of busy keys. After that second, so short a
+ *    wait would let a steady load of slow handlers keep the shard for good.
  *
  * Labels only order calls. Clocks that differ can lengthen a move, up to `handOver`, but never give a shard two owners.
  *
@@ -31,7 +33,7 @@ import {
   type OwnCall
 } from "../calls/CallOrigin.ts"
 
-const deadlockMillis = 2000
+const deadlockMillis = { usual: 2000, early: 250, earlyUntil: 1000 }
 
 /** The handlers of all shards of one name in this process. */
 export class HandlerTotal {
@@ -84,6 +86,8 @@ export class RunningHandler implements CallOrigin {
 export class RunningHandlers implements CallOrigin {
   readonly clock: Clock.Clock
   readonly isIdle = Latch.makeUnsafe(true)
+  /** When the shard began to leave. */
+  closedAtMillis: number | undefined
   readonly #total: HandlerTotal
   #running = 0
   /** When each handler was taken since the shard began to leave, the oldest first. */
@@ -146,6 +150,9 @@ export class RunningHandlers implements CallOrigin {
   #mayBeDeadlocked(): boolean {
     const [takenMillis = Infinity] = this.#late?.values() ?? []
     const [oldest] = this.#ownCalls ?? []
-    return monotonicMillisOf(this.clock) - Math.max(takenMillis, oldest?.sinceMillis ?? Infinity) >= deadlockMillis
+    const { early, earlyUntil, usual } = deadlockMillis
+    const nowMillis = monotonicMillisOf(this.clock)
+    const waitedMillis = nowMillis - Math.max(takenMillis, oldest?.sinceMillis ?? Infinity)
+    return waitedMillis >= (nowMillis < (this.closedAtMillis ?? 0) + earlyUntil ? early : usual)
   }
 }

@@ -190,8 +190,6 @@ interface WorkState {
   hasEnded: boolean
   failing: FailingShard | undefined
   stuck?: FailingShard | undefined
-  /** When the shard began to leave. */
-  closedAtMillis?: number
 }
 
 interface Running {
@@ -299,15 +297,13 @@ const recover = (state: WorkState): Effect.Effect<never> =>
   Effect.sync(() => (state.failing = undefined)).pipe(Effect.delay(healthyMillis), Effect.andThen(Effect.never))
 
 const windDown = Effect.fnUntraced(function* (
-  { clock, handOver, total }: WorkContext,
+  { handOver, total }: WorkContext,
   running: ReadonlyMap<number, Running>,
   group: StopGroup
 ) {
-  const startMillis = monotonicMillisOf(clock)
   let count = 0
-  for (const { requests, state } of running.values()) {
-    if (state.closedAtMillis !== undefined) continue
-    state.closedAtMillis = startMillis
+  for (const { requests } of running.values()) {
+    if (requests.closedAtMillis() !== undefined) continue
     requests.close(group)
     if (++count % closesPerTurn === 0) yield* Effect.yieldNow
   }
@@ -317,11 +313,11 @@ const windDown = Effect.fnUntraced(function* (
 
 const endInOrder = (
   { clock, handOver }: WorkContext,
-  { fiber, grant, requests, state }: Running,
+  { fiber, grant, requests }: Running,
   interrupting: Effect.Effect<unknown>
 ) => {
   const nowMillis = monotonicMillisOf(clock)
-  const passedMillis = nowMillis - (state.closedAtMillis ??= nowMillis)
+  const passedMillis = nowMillis - (requests.closedAtMillis() ?? nowMillis)
   const within = (share: number) =>
     Effect.timeoutOption(Math.max(0, share * Duration.toMillis(handOver) - passedMillis))
   requests.close()

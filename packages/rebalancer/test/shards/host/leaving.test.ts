@@ -75,6 +75,17 @@ describe("a leaving shard", () => {
     })
   )
 
+  it.effect("ends that deadlock sooner in its first second", () =>
+    quietly(function* () {
+      const { drain, here, join, send, there } = yield* start(serve({ oneAtATime: true }))
+      yield* send(Steps.call(here[0], [300]))
+      const earlier = yield* send(Steps.call(there[0], [200, [here[1], [200, [there[1], []]]]], patiently))
+      const later = yield* send(Effect.delay(Steps.call(there[1], [250, [here[2], []]], patiently), 200))
+      assert.isBelow(yield* drain, 1500)
+      yield* Effect.forEach([earlier, later], join)
+    })
+  )
+
   it.effect("makes calls from outside wait for its next owner", () =>
     quietly(function* () {
       const run = (self) => Steps.answer(({ question }) => Effect.as(perform(question), self))

@@ -94,21 +94,24 @@ const isHandedOver = (space: Space, hasTakers: boolean): boolean => {
  * that, calls and streams would wait for the next coordinator.
  */
 const announceOwners = (turn: CoordinatorTurn, space: Space): void => {
-  if (space.moving.size + space.unowned > 0) return
-  for (const host of space.hosts.values())
-    if (hasOutdatedOwners(space, host) && conditionOf(turn.state, host, turn.nowMillis) !== "suspect")
-      want(turn, host.node)
+  for (const { node } of uninformedHosts(turn.state, space, turn.nowMillis)) want(turn, node)
 }
 
-/** Whether a live host has yet to fetch the new owners. A host that is stopping does not count, as it may never renew. */
-const isAnnouncing = ({ members, wanted }: CoordinatorState, space: Space): boolean =>
-  [...space.hosts.values()].some(
-    (host) =>
-      !host.draining &&
-      hasOutdatedOwners(space, host) &&
-      wanted.has(host.node) &&
-      members.get(host.node)?.isAlive === true
+/**
+ * Whether a live host has yet to fetch the new owners. A host that is stopping does not count, as it may never renew.
+ * `wanted` cannot tell, because a node's renewal for any space clears it.
+ */
+const isAnnouncing = (state: CoordinatorState, space: Space): boolean =>
+  uninformedHosts(state, space, state.tickAtMillis).some(
+    ({ draining, node }) => !draining && state.members.get(node)?.isAlive === true
   )
+
+const uninformedHosts = (state: CoordinatorState, space: Space, nowMillis: number): ReadonlyArray<SpaceHost> =>
+  space.moving.size + space.unowned > 0
+    ? []
+    : [...space.hosts.values()].filter(
+        (host) => hasOutdatedOwners(space, host) && conditionOf(state, host, nowMillis) !== "suspect"
+      )
 
 /** In a stateful space, the table also changes when standbys change, so the owners have a version of their own. */
 const hasOutdatedOwners = ({ copies, log }: Space, { tableVersion = 0 }: SpaceHost): boolean =>

@@ -289,6 +289,23 @@ describe("the coordinator", () => {
       assert.strictEqual(ownerOf(cluster.hosts.get("client").owners, shard)?.node, "b")
   })
 
+  it("does not take a client's renewal of other shards to mean that it knows the new owners of these", () => {
+    const cluster = makeCluster()
+    for (const node of ["a", "b"]) cluster.join(node)
+    cluster.join("client", { capacity: 0 })
+    cluster.pass(5500)
+    // From now on it renews only the users.
+    cluster.join("client", { capacity: 0, space: { name: "users", shards: 1 } })
+    cluster.tell("a", { _tag: "Drain", draining: true })
+    cluster.pass(100)
+    cluster.tell("client", { _tag: "Refresh" })
+    cluster.pass(2)
+    assert.strictEqual(cluster.counts()["b"], 12)
+    assert.isFalse(mayResign(cluster.coordinator))
+    cluster.pass(3000)
+    assert.isTrue(mayResign(cluster.coordinator))
+  })
+
   it("tells everybody who owns what, clients too", () => {
     const cluster = makeCluster()
     for (const node of ["a", "b"]) cluster.join(node)
