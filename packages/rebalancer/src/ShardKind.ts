@@ -8,9 +8,14 @@
 import type { Election } from "@coterie/election"
 import type { Membership, PeerCalls } from "@coterie/membership"
 import { Context, type Layer, type Schema, Stream } from "effect"
+import type { Rpc } from "effect/rpc"
 
 import type { RunShard, ShardOwn } from "./shards/host/shardWork.ts"
 import { checkKindOptions } from "./shards/kinds/checkKindOptions.ts"
+import { entityCalls, entityService } from "./shards/kinds/entities/entityClient.ts"
+import { type AnyRpcGroup, methodsOf } from "./shards/kinds/entities/methodCodecs.ts"
+import type { EntityKindOptions, KindClient, KindEntities } from "./shards/kinds/entities/Methods.ts"
+import { kindEntities } from "./shards/kinds/entities/serveEntities.ts"
 import { type KindCalls, kindClient, type ShardKindService } from "./shards/kinds/kindClient.ts"
 import { type KindHandlers, kindHandlers, kindState } from "./shards/kinds/kindHandlers.ts"
 import { type KindLayer, type KindParts, layerOfKinds, partsOf } from "./shards/kinds/kindLayers.ts"
@@ -18,6 +23,7 @@ import type { Unchecked } from "./shards/kinds/messageCodec.ts"
 import { codecsOf, type Messages, type ShardKindOptions } from "./shards/kinds/Messages.ts"
 import type { ShardState, StateQuestion } from "./shards/model/ShardState.ts"
 import { makeClusterShards } from "./shards/node/clusterShards.ts"
+import type { FullShards } from "./shards/node/deferredShards.ts"
 import type { ShardsOptionsInput } from "./shards/node/layerOptions.ts"
 import { makeLocalShards } from "./shards/node/localShards.ts"
 import type { ShardCode } from "./shards/standbys/hostWork.ts"
@@ -52,13 +58,9 @@ interface MakeLayer<Name extends string, M extends Messages, Options, Needs> {
 type HostOptions = Omit<ShardsOptionsInput, "name" | "shards" | "run">
 type Cluster = Election | Membership | PeerCalls
 
-/** One kind of shards. Yield it to get its service, which also has `ready`, `drain` and `ownerOf`. */
-export interface ShardKind<Name extends string, M extends Messages>
-  extends
-    Context.Key<ShardsOf<Name>, ShardKindService<M>>,
-    Pick<Context.Service<ShardsOf<Name>, ShardKindService<M>>, "use" | "useSync">,
-    KindCalls<M, ShardsOf<Name>>,
-    KindHandlers<M, RunOf<Name>> {
+/** What every kind has. */
+interface Kind<Name extends string, M extends Messages, Service>
+  extends Context.Key<ShardsOf<Name>, Service>, Pick<Context.Service<ShardsOf<Name>, Service>, "use" | "useSync"> {
   readonly name: Name
   /** The number of shards. */
   readonly shards: number
@@ -73,6 +75,18 @@ export interface ShardKind<Name extends string, M extends Messages>
   /** Owns all shards at once, in this process alone: for tests and development. */
   readonly layerLocal: MakeLayer<Name, M, unknown, never>
 }
+
+/** One kind of shards. Yield it to get its service, which also has `ready`, `drain` and `ownerOf`. */
+export interface ShardKind<Name extends string, M extends Messages>
+  extends Kind<Name, M, ShardKindService<M>>, KindCalls<M, ShardsOf<Name>>, KindHandlers<M, RunOf<Name>> {}
+
+/** A kind that was declared with `rpcs`, and runs an entity for each key. Yield it to get its service. */
+export interface EntityKind<Name extends string, Rpcs extends Rpc.Any, M extends Messages = Messages>
+  extends
+    Kind<Name, M, Omit<ShardKindService<M>, "call" | "subscribe"> & KindClient<Rpcs>>,
+    Pick<KindCalls<M, ShardsOf<Name>>, "read">,
+    KindClient<Rpcs, ShardsOf<Name>>,
+    KindEntities<Rpcs, RunOf<Name>> {}
 
 /**
  * Declares kinds of shards.
@@ -99,6 +113,9 @@ export const ShardKind = {
   merge
 } as const
 
+function make<const Name extends string, Rpcs extends Rpc.Any, ReadRequest = Schema.Json, ReadReply = Schema.Json>(
+  options: EntityKindOptions<Name, Rpcs, ReadRequest, ReadReply>
+): EntityKind<Name, Rpcs, Messages & { readRequest: ReadRequest; readReply: ReadReply }>
 function make<
   const Name extends string,
   Request = Schema.Json,
@@ -122,10 +139,12 @@ function make<
     readReply: ReadReply
   }
 >
-function make(options: ShardKindOptions): unknown {
+function make(options: ShardKindOptions & { readonly rpcs?: AnyRpcGroup }): unknown {
   const { name, shards } = checkKindOptions(options)
   const codecs = codecsOf(options)
-  const key = Context.Service<ShardsOf<string>, ShardKindService<Messages>>(`@coterie/rebalancer/ShardKind/${name}`)
+  const methods = options.rpcs && methodsOf(options.rpcs)
+  const serviceOf = (built: FullShards) => ({ ...kindClient(built, codecs), ...entityService(methods ?? [], built) })
+  const key = Context.Service<ShardsOf<string>, ReturnType<typeof serviceOf>>(`@coterie/rebalancer/ShardKind/${name}`)
 
   type Code = ShardCode<unknown, unknown, unknown>
   const layerBy =
@@ -136,7 +155,7 @@ function make(options: ShardKindOptions): unknown {
         name,
         shards,
         start: start({ ...code, name, shards }),
-        contextOf: (built) => key.context(kindClient(built, codecs))
+        contextOf: (built) => key.context(serviceOf(built))
       }
       return Object.assign(layerOfKinds([parts]), { "~parts": parts })
     }
@@ -146,7 +165,11 @@ function make(options: ShardKindOptions): unknown {
     read: (...args) => key.use((own) => own.read(...args))
   }
   const layers = { layer: layerBy(makeClusterShards), layerLocal: layerBy(makeLocalShards) }
-  const kind = { name, shards, ...calls, ...kindHandlers(codecs), ...layers }
+  const members =
+    methods === undefined
+      ? { ...calls, ...kindHandlers(codecs) }
+      : { read: calls.read, ...entityCalls(methods, key), ...kindEntities(methods) }
+  const kind = { name, shards, ...members, ...layers }
   // The key is a function, whose own `name` cannot be assigned.
   Object.setPrototypeOf(kind, key)
   return kind

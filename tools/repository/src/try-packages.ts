@@ -138,7 +138,9 @@ const runExamples = (packages: ReadonlyArray<string>, folder: string, node = pro
     ...(name === "node-agent"
       ? ["embedded", "missingService"].map((example) => read(`packages/node-agent/test/${example}.example.ts`))
       : []),
-    ...(name === "rebalancer" ? [read("packages/rebalancer/test/shardKinds.example.ts")] : [])
+    ...(name === "rebalancer"
+      ? ["shardKinds", "entities"].map((example) => read(`packages/rebalancer/test/${example}.example.ts`))
+      : [])
   ])
   for (const program of compile(folder, sources)) {
     const { stderr, stdout } = run(node, [program], folder)

@@ -38,7 +38,7 @@ import {
   unsendableQuestion
 } from "./openRequests.ts"
 import { Slab } from "./Slab.ts"
-import { type CallerSpan, isTraced, propagated } from "./spans.ts"
+import { type CallerSpan, isTraced, type NamedCall, propagated } from "./spans.ts"
 import {
   decodeAnnotated,
   decodeAnnotatedThrown,
@@ -173,7 +173,7 @@ const clientSpan = { kind: "client" } as const
 /** `Shards.call` by a caller. It is no `Effect.fn`, whose stack trace would be the largest cost of a call. */
 export const effectCall =
   (caller: Caller): ShardsService["call"] =>
-  (key, question, options) =>
+  (key, question, options?: NamedCall) =>
     Effect.contextWith((context: Context.Context<never>) => {
       const held = Context.get(context, HeldKey)
       const origin = Context.get(context, CallOrigin)
@@ -184,7 +184,7 @@ export const effectCall =
             caller.call<Schema.Json>(key, question, own, (result) => resume(Effect.fromResult(result)))
           )
         })
-      return isTraced(context) ? Effect.useSpan("Shards.call", clientSpan, send) : send()
+      return isTraced(context) ? Effect.useSpan(options?.spanName ?? "Shards.call", clientSpan, send) : send()
     })
 
 interface Calls {

@@ -36,8 +36,11 @@ export interface HandlerRun {
 /** Why a handler is no longer offered. */
 export type LeavingReason = "shardLeaves" | "workFailed"
 
+/** Tells a handler that its caller has given up, or with `cut` that its shard cannot wait for it any longer. */
+export type Abort = (why?: "cut") => void
+
 /** Starts to handle a question, and returns how to abort that. Never throws. */
-export type Handler = (asked: ShardQuestion<unknown>, run: HandlerRun) => () => void
+export type Handler = (asked: ShardQuestion<unknown>, run: HandlerRun) => Abort
 
 /** What a handler fails with when it has run, but cannot encode its answer. */
 export class UnsendableAnswer extends Data.TaggedError("UnsendableAnswer")<{ readonly detail: string }> {}
@@ -108,7 +111,8 @@ class PromiseCall<Question> implements ShardCall<Question> {
 /** A handler that runs in a fiber with these services, in its caller's trace. Aborting it interrupts the fiber. */
 export const effectHandler = <Question, R>(
   handle: (asked: ShardQuestion<Question>) => Effect.Effect<unknown, unknown, R>,
-  given: Context.Context<R>
+  given: Context.Context<R>,
+  operation = "answer"
 ): Handler => {
   const services = withoutSpan(given)
   const isAlwaysTraced = hasTracer(services)
@@ -117,7 +121,7 @@ export const effectHandler = <Question, R>(
     const handled = Effect.suspend(() => handle(typed<Question>(asked)))
     const fiber = Effect.runForkWith(account === undefined ? own : charging(own, account))(
       isAlwaysTraced || attempt.span !== undefined
-        ? Effect.withSpan(handled, `${attempt.name}.answer`, handlerSpanOptions(attempt.span))
+        ? Effect.withSpan(handled, `${attempt.name}.${operation}`, handlerSpanOptions(attempt.span))
         : handled
     )
     fiber.addObserver((exit) => (Exit.isSuccess(exit) ? answer(exit.value) : fail(Cause.squash(exit.cause))))
@@ -126,7 +130,7 @@ export const effectHandler = <Question, R>(
 }
 
 /** A call is no part of the span in which its handler was registered. */
-const withoutSpan = <R>(services: Context.Context<R>): Context.Context<R> =>
+export const withoutSpan = <R>(services: Context.Context<R>): Context.Context<R> =>
   Context.getOrUndefined(services, Tracer.ParentSpan) === undefined
     ? services
     : Context.makeUnsafe(Context.omit(Tracer.ParentSpan)(services).mapUnsafe)

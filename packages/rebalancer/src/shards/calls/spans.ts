@@ -1,8 +1,15 @@
 /** How the trace of a caller goes on in the process that handles its call, stream or read. */
 import { Context, Tracer } from "effect"
 
+import type { ShardCallOptions } from "../model/ShardsService.ts"
+
 /** The caller's span, as far as it travels. */
 export type CallerSpan = Pick<Tracer.AnySpan, "traceId" | "spanId" | "sampled">
+
+/** The options of a call that names its own span. */
+export interface NamedCall extends ShardCallOptions {
+  readonly spanName?: string
+}
 
 /** Whether the context has a tracer of the user's. Effect's own tracer exports nothing. */
 export const hasTracer = (context: Context.Context<never>): boolean =>

@@ -23,6 +23,7 @@ import type { ChannelKind } from "../calls/Channel.ts"
 import { type Checked, checkQuestion } from "../calls/checkQuestion.ts"
 import { computeMillis, switchAccount } from "../calls/computeTime.ts"
 import {
+  type Abort,
   DeclaredError,
   type Handler,
   type HandlerRun,
@@ -141,7 +142,7 @@ interface Call {
   /** Ends the wait for a handler, or for the end of an abandoned one. */
   alarm: Alarm | undefined
   /** Set once the handler has started. */
-  abort: (() => void) | undefined
+  abort: Abort | undefined
   onLeaving: ((reason: LeavingReason) => void) | undefined
   isCounted: boolean
   /** Set when it has waited and is being asked again. */
@@ -247,7 +248,7 @@ const cut = (state: State): void => {
       call.onReply = undefined
       onReply?.(ownerLost)
     }
-    abort?.()
+    abort?.("cut")
   }
 }
 

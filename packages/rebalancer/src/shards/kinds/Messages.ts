@@ -45,6 +45,9 @@ export interface ShardKindOptions<
 /** A codec for each message. */
 export type Codecs = Readonly<Record<Exclude<keyof Messages, "error">, MessageCodec>> & { readonly error: ErrorCodec }
 
+/** The codecs of one call or one stream. The `reply` of a stream is that of its items. */
+export type ExchangeCodecs = Pick<Codecs, "request" | "reply" | "error">
+
 export const codecsOf = ({ error, read, reply, request, stream }: ShardKindOptions): Codecs => ({
   request: messageCodec(request),
   reply: messageCodec(reply),

@@ -3,6 +3,7 @@ import { checkOptions, OptionInvalid } from "@coterie/membership/options"
 import { Effect, Predicate, Schema } from "effect"
 
 import { shardSetOptions } from "../model/ShardsOptions.ts"
+import type { AnyRpcGroup } from "./entities/methodCodecs.ts"
 import type { ShardKindOptions } from "./Messages.ts"
 
 const of = "ShardKind.make"
@@ -10,16 +11,45 @@ const ShardSet = Schema.Struct(shardSetOptions)
 const messages = ["request", "reply", "error", "stream.request", "stream.item", "read.request", "read.reply"]
 
 /** Returns the name and the number of shards. Throws `OptionInvalid`. */
-export const checkKindOptions = ({ name, read = {}, shards, stream = {}, ...calls }: ShardKindOptions) => {
+export const checkKindOptions = ({
+  rpcs,
+  ...options
+}: ShardKindOptions & { readonly rpcs?: AnyRpcGroup | undefined }) => {
+  if (rpcs !== undefined) checkRpcs(rpcs, options)
+  const { name, read = {}, shards, stream = {}, ...calls } = options
   for (const [prefix, group] of Object.entries({ "": calls, "stream.": stream, "read.": read }))
     for (const [key, value] of Object.entries<unknown>(group)) checkMessage(prefix + key, value)
   return Effect.runSync(checkOptions(of, ShardSet, { name, shards }))
 }
 
+const refusing = (option: string) => (problem: string) =>
+  new OptionInvalid({ of, option, detail: `${option} ${problem}` })
+
+const isGroup = (rpcs: unknown): boolean => Predicate.hasProperty(rpcs, "requests") && rpcs.requests instanceof Map
+
+/** What Effect's own servers would obey must not be ignored: middleware may be an access check. */
+const checkRpcs = (rpcs: AnyRpcGroup, options: ShardKindOptions): void => {
+  const refused = refusing("rpcs")
+  if (!isGroup(rpcs)) throw refused("must be an RpcGroup of effect/rpc")
+  const beside = (["request", "reply", "error", "stream"] as const).find((option) => options[option] !== undefined)
+  if (beside !== undefined)
+    throw refusing(beside)("cannot be combined with rpcs, where each method has its own schemas")
+  const checkAnnotations = (where: string, { annotations }: Pick<AnyRpcGroup, "annotations">): void => {
+    const key = [...annotations.mapUnsafe.keys()].find((key) => key.startsWith("effect/cluster/"))
+    if (key !== undefined) throw refused(`has the annotation ${key} on ${where}; only Effect's cluster supports it`)
+  }
+  checkAnnotations("the group", rpcs)
+  for (const rpc of rpcs.requests.values()) {
+    checkAnnotations(rpc._tag, rpc)
+    if (rpc.middlewares.size > 0)
+      throw refused(`has middleware on ${rpc._tag}, which a kind does not run; do that work in the handler`)
+  }
+}
+
 const checkMessage = (option: string, value: unknown): void => {
-  const refused = (problem: string) => new OptionInvalid({ of, option, detail: `${option} ${problem}` })
+  const refused = refusing(option)
   if (!messages.includes(option))
-    throw refused(`is not an option; the options are name, shards, ${messages.join(", ")}`)
+    throw refused(`is not an option; the options are name, shards, rpcs, ${messages.join(", ")}`)
   if (value === undefined || Schema.isSchema(value)) return
   if (option === "error") throw refused("must be a schema of Effect, which tells your errors from defects")
   if (!Predicate.isTagged(value, "Unchecked")) throw refused("must be a schema of Effect, or ShardKind.unchecked()")

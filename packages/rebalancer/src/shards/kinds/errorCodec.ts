@@ -22,6 +22,26 @@ export interface ErrorCodec {
   readonly decode: (failure: ShardCallFailed) => unknown
 }
 
+/** Anything else that a handler ends with. It has a name and a message for the handler's span. */
+class Undeclared extends Annotated {
+  readonly name: string
+  readonly message: string
+  readonly isDefect: boolean
+
+  constructor(thrown: unknown, isDefect: boolean) {
+    super(thrown, false)
+    this.name = Predicate.isError(thrown) ? thrown.name : "Error"
+    this.message = Predicate.isError(thrown) ? thrown.message : describeThrown(thrown)
+    this.isDefect = isDefect
+  }
+}
+
+/** Whether a handler has ended in a way that its type does not allow. An interruption never reaches `encode`. */
+export const isDefect = (encoded: unknown): boolean =>
+  encoded instanceof Undeclared
+    ? encoded.isDefect
+    : !(encoded instanceof DeclaredError || encoded instanceof UnsendableAnswer)
+
 export const errorCodec = (schema: Schema.Codec<unknown, unknown> = Schema.Never): ErrorCodec => {
   const codec = messageCodec(schema)
   const decode = (sent: unknown) => Result.try(() => codec.decode(sent))
@@ -37,9 +57,11 @@ export const errorCodec = (schema: Schema.Codec<unknown, unknown> = Schema.Never
 
   return {
     encode: (cause) => {
-      const thrown = Cause.squash(cause)
-      if (!Cause.hasFails(cause)) return new Annotated(disguise(thrown), false)
-      if (!isDeclared(thrown)) return new Annotated(thrown, false)
+      // A defect counts also if it came after an error, as that of a finalizer does.
+      const defect = Cause.findDefect(cause)
+      const thrown = Result.getOrElse(defect, () => Cause.squash(cause))
+      if (Result.isSuccess(defect) || !Cause.hasFails(cause)) return new Undeclared(disguise(thrown), true)
+      if (!isDeclared(thrown)) return new Undeclared(thrown, !isPassedOn(thrown))
       try {
         const sent = codec.encode(thrown)
         // Throws if it is too large.
@@ -65,9 +87,10 @@ const declaredBy = (schema: Schema.Codec<unknown, unknown>): ((error: unknown) =
   const fits = Schema.is(schema)
   const isNamed = (error: unknown) =>
     declarationsOf([SchemaAST.toType(schema.ast)]).some((ast) => Schema.is(Schema.make(ast))(error))
-  return (error) =>
-    error instanceof ShardCallFailed || error instanceof ShardReadFailed ? isNamed(error) : fits(error)
+  return (error) => (isPassedOn(error) ? isNamed(error) : fits(error))
 }
+
+const isPassedOn = (error: unknown): boolean => error instanceof ShardCallFailed || error instanceof ShardReadFailed
 
 /** An error stays an `Error` with its name, message and stack, for callers that have no schema. */
 const asThrown = (error: unknown, encoded: unknown): unknown =>

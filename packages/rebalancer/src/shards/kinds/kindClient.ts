@@ -8,7 +8,7 @@ import { type ShardRead, ShardReadFailed, type ShardReadOptions } from "../model
 import type { ShardCallOptions, ShardsService } from "../model/ShardsService.ts"
 import type { FullShards } from "../node/deferredShards.ts"
 import { invalidReply, invalidRequest } from "./messageCodec.ts"
-import type { Codecs, Messages } from "./Messages.ts"
+import type { Codecs, ExchangeCodecs, Messages } from "./Messages.ts"
 
 /** The ways to reach the shards of a kind. `R` is what they need. */
 export interface KindCalls<M extends Messages, R = never> {
@@ -39,9 +39,6 @@ export interface KindCalls<M extends Messages, R = never> {
 export interface ShardKindService<M extends Messages>
   extends KindCalls<M>, Omit<ShardsService, keyof KindCalls<Messages>> {}
 
-/** The codecs of one call or one stream. Its `reply` is that of the stream's items. */
-interface ExchangeCodecs extends Pick<Codecs, "request" | "reply" | "error"> {}
-
 export const kindClient = (shards: FullShards, codecs: Codecs): ShardKindService<Messages> => {
   const stream = { request: codecs.streamRequest, reply: codecs.item, error: codecs.error }
   return {
@@ -65,7 +62,11 @@ interface Exchange<Options> {
   readonly options: Options | undefined
 }
 
-const callWith = (shards: FullShards, codecs: ExchangeCodecs, { key, options, request }: Exchange<ShardCallOptions>) =>
+export const callWith = (
+  shards: FullShards,
+  codecs: ExchangeCodecs,
+  { key, options, request }: Exchange<ShardCallOptions>
+) =>
   Effect.flatMap(encodeRequest(shards, codecs, key, request), (sent) =>
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- The service says JSON, but carries any value.
     Effect.matchEffect(shards.call(key, sent as Schema.Json, options), {
@@ -74,7 +75,7 @@ const callWith = (shards: FullShards, codecs: ExchangeCodecs, { key, options, re
     })
   )
 
-const subscribeWith = (
+export const subscribeWith = (
   shards: FullShards,
   codecs: ExchangeCodecs,
   { key, options, request }: Exchange<ShardStreamOptions<Effect.Effect<void>>>

@@ -11,9 +11,8 @@ import type { ShardReadFailed } from "../model/ShardRead.ts"
 import type { ShardState, StateQuestion } from "../model/ShardState.ts"
 import { overrideState } from "../standbys/overrideState.ts"
 import { type ReadRefusal, ReadRefused } from "../standbys/readMessages.ts"
-import type { ErrorCodec } from "./errorCodec.ts"
 import { describeMismatch, invalidReply, invalidRequest, type MessageCodec } from "./messageCodec.ts"
-import type { Codecs, Messages } from "./Messages.ts"
+import type { Codecs, ExchangeCodecs, Messages } from "./Messages.ts"
 import { ShardCalls } from "./ShardCalls.ts"
 import { ShardStreams } from "./ShardStreams.ts"
 
@@ -40,24 +39,27 @@ export const kindHandlers = ({ error, item, reply, request, streamRequest }: Cod
   const calls = ShardCalls.make<unknown, unknown, unknown>({ schema: standardSchema(request.decode) })
   const streams = ShardStreams.make<unknown, unknown, unknown>({ schema: standardSchema(streamRequest.decode) })
   return {
-    answer: (handler, options) => calls.answer((asked) => encodeOutcome(() => handler(asked), reply, error), options),
-    stream: (handler) => streams.stream((asked) => encodeItems(asked, handler, item, error))
+    answer: (handler, options) =>
+      calls.answer((asked) => encodeOutcome(() => handler(asked), { reply, error }), options),
+    stream: (handler) => streams.stream((asked) => encodeItems(asked, handler, { reply: item, error }))
   }
 }
 
 /** Runs a call's handler, and ends with what travels to its caller. */
-const encodeOutcome = <R>(handle: () => Effect.Effect<unknown, unknown, R>, reply: MessageCodec, error: ErrorCodec) =>
+export const encodeOutcome = <R>(
+  handle: () => Effect.Effect<unknown, unknown, R>,
+  { error, reply }: Omit<ExchangeCodecs, "request">
+) =>
   Effect.matchCauseEffect(Effect.suspend(handle), {
     onFailure: (cause) => Effect.fail(error.encode(cause)),
     onSuccess: (value) => encodeAnswer(reply, value)
   })
 
 /** Runs a stream's handler, and emits what travels to its reader. */
-const encodeItems = <Question, R>(
+export const encodeItems = <Question, R>(
   asked: ShardSubscription<Question, unknown>,
   handler: (asked: ShardSubscription<Question, unknown>) => Stream.Stream<unknown, unknown, R>,
-  item: MessageCodec,
-  error: ErrorCodec
+  { error, reply: item }: Omit<ExchangeCodecs, "request">
 ) =>
   Stream.suspend(() =>
     handler({ ...asked, last: asked.last === undefined ? undefined : item.decode(asked.last) })
@@ -83,7 +85,7 @@ export const kindState = <State, R>(state: ShardState<State, R>, { readReply, re
 const orRefuse = (convert: () => unknown, explain: (thrown: unknown) => ReadRefusal): unknown =>
   Result.getOrThrowWith(Result.try(convert), (thrown) => new ReadRefused({ refusal: explain(thrown) }))
 
-const standardSchema = (decode: MessageCodec["decode"]): StandardSchemaV1 => {
+export const standardSchema = (decode: MessageCodec["decode"]): StandardSchemaV1 => {
   const validate = (sent: unknown): StandardSchemaV1.Result<unknown> => {
     try {
       return { value: decode(sent) }

@@ -58,12 +58,16 @@ export const effectStreamHandler =
   <R>(
     generate: (asked: ShardSubscription<unknown, unknown>) => Stream.Stream<unknown, unknown, R>,
     services: Context.Context<R>,
-    readsNotes: boolean
+    readsNotes: boolean,
+    operation = "stream"
   ): Handler =>
   (asked, run) => {
     const { name, span } = run.attempt
     const iterate = (call: ShardSubscription<unknown, unknown>) =>
-      Stream.toAsyncIterableWith(Stream.withSpan(generate(call), `${name}.stream`, handlerSpanOptions(span)), services)
+      Stream.toAsyncIterableWith(
+        Stream.withSpan(generate(call), `${name}.${operation}`, handlerSpanOptions(span)),
+        services
+      )
     return streamHandler(iterate, readsNotes)(asked, run)
   }
 

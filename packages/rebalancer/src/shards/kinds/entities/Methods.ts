@@ -1,0 +1,82 @@
+/** The types of a kind whose methods an `RpcGroup` declares. Loading `effect/rpc` is slow, so only its types are used. */
+import type { TimeInput } from "@coterie/membership/options"
+import type { Effect, Scope, Stream } from "effect"
+import type { Rpc, RpcGroup } from "effect/rpc"
+
+import type { ShardCallFailed } from "../../model/ShardCallFailed.ts"
+import type { ShardLease } from "../../model/ShardLease.ts"
+import type { ShardStreamOptions, ShardSubscription } from "../../model/ShardQuestion.ts"
+import type { ShardReadFailed } from "../../model/ShardRead.ts"
+import type { ShardCallOptions } from "../../model/ShardsService.ts"
+import type { ShardKindOptions } from "../Messages.ts"
+
+/** Options of `ShardKind.make` for a kind with methods. */
+export interface EntityKindOptions<Name extends string, Rpcs extends Rpc.Any, ReadRequest, ReadReply> extends Pick<
+  ShardKindOptions<Name, never, never, never, never, never, ReadRequest, ReadReply>,
+  "name" | "shards" | "read"
+> {
+  /** The methods, each with its own payload, reply and errors. Their schemas must be synchronous, and need no services. */
+  readonly rpcs: RpcGroup.RpcGroup<Rpcs> & ([Rpc.Services<Rpcs>] extends [never] ? unknown : "schemas without services")
+}
+
+/** How to reach the entities of a kind. `R` is what that needs. */
+export interface KindClient<Rpcs extends Rpc.Any, R = never> {
+  /**
+   * The methods of one key. A call runs its handler at most once, and fails with its method's error or with
+   * `ShardCallFailed`. `timeout` is for calls; a stream's method takes its own.
+   */
+  readonly client: (key: string, options?: ShardCallOptions) => EntityClient<Rpcs, R>
+}
+
+/** The methods of one key, as `client` returns them. `R` is what they need. */
+export type EntityClient<Rpcs extends Rpc.Any, R = never> = {
+  readonly [Method in Rpcs as Method["_tag"]]: [Rpc.IsStream<Method, Method["_tag"]>] extends [never]
+    ? (
+        payload: Rpc.PayloadConstructor<Method>
+      ) => Effect.Effect<Rpc.Success<Method>, Rpc.Error<Method> | ShardCallFailed, R>
+    : (
+        payload: Rpc.PayloadConstructor<Method>,
+        options?: ShardStreamOptions<Effect.Effect<void>>
+      ) => Stream.Stream<Rpc.SuccessChunk<Method>, Rpc.ErrorExit<Method> | ShardCallFailed, R>
+}
+
+/** The handlers of one key. Each may also pass on the failure of its own call or read. */
+export type EntityHandlers<Rpcs extends Rpc.Any> = {
+  readonly [Method in Rpcs as Method["_tag"]]: [Rpc.IsStream<Method, Method["_tag"]>] extends [never]
+    ? (payload: Rpc.Payload<Method>) => Effect.Effect<Rpc.Success<Method>, HandlerError<Method>, unknown>
+    : (
+        payload: Rpc.Payload<Method>,
+        subscription: Pick<ShardSubscription<unknown, Rpc.SuccessChunk<Method>>, "last" | "resume">
+      ) => Stream.Stream<Rpc.SuccessChunk<Method>, HandlerError<Method>, unknown>
+}
+
+type HandlerError<Method> = Rpc.ErrorExit<Method> | ShardCallFailed | ShardReadFailed
+
+type ServicesOf<Handler> = Handler extends (...args: never) => infer Handled
+  ? Handled extends Effect.Effect<unknown, unknown, infer R>
+    ? R
+    : Handled extends Stream.Stream<unknown, unknown, infer R>
+      ? R
+      : never
+  : never
+
+/** Options of a kind's `entities`. */
+export interface EntityOptions {
+  /** How long an entity may have no call and no open stream before it is closed. It may be infinite. Default 1 min. */
+  readonly idle?: TimeInput | undefined
+}
+
+/** What `run` uses to serve a kind with `rpcs`. `Own` is what only the `run` of this kind has. */
+export interface KindEntities<Rpcs extends Rpc.Any, Own = never> {
+  /** Returns its argument, so that the compiler checks the handlers and knows the types of their parameters. */
+  readonly of: <Handlers extends EntityHandlers<Rpcs>>(handlers: Handlers) => Handlers
+  /**
+   * Serves the shard's keys until the scope closes, and returns at once. `build` makes a key's handlers at its first
+   * call, in a scope that closes when the key is idle or its shard leaves. A key's calls run one at a time, each in its
+   * own scope. An invalid option is a defect (`OptionInvalid`).
+   */
+  readonly entities: <Handlers extends EntityHandlers<Rpcs>, R = never>(
+    build: (key: string) => Effect.Effect<Handlers, unknown, R>,
+    options?: EntityOptions
+  ) => Effect.Effect<void, never, R | ServicesOf<Handlers[keyof Handlers]> | Own | ShardLease | Scope.Scope>
+}

@@ -1,0 +1,54 @@
+/** The caller's side of a kind with `rpcs`. */
+import { type Context, type Effect, Stream } from "effect"
+
+import type { NamedCall } from "../../calls/spans.ts"
+import type { ShardStreamOptions } from "../../model/ShardQuestion.ts"
+import type { ShardCallOptions } from "../../model/ShardsService.ts"
+import type { FullShards } from "../../node/deferredShards.ts"
+import { callWith, subscribeWith } from "../kindClient.ts"
+import type { Method } from "./methodCodecs.ts"
+
+type StreamOptions = ShardStreamOptions<Effect.Effect<void>>
+
+type Request = [method: Method, key: string, payload: unknown, options: StreamOptions | undefined]
+
+interface Invoke<R = never> {
+  readonly call: (...request: Request) => Effect.Effect<unknown, unknown, R>
+  readonly subscribe: (...request: Request) => Stream.Stream<unknown, unknown, R>
+}
+
+const invokeAt = (shards: FullShards): Invoke => ({
+  call: (method, key, request, options) => {
+    const named: NamedCall = { timeout: options?.timeout, spanName: `${shards.name}.${method.name}` }
+    return callWith(shards, method, { key, request, options: named })
+  },
+  subscribe: (method, key, request, options) => subscribeWith(shards, method, { key, request, options })
+})
+
+const entityClient =
+  <R>(methods: ReadonlyArray<Method>, invoke: Invoke<R>) =>
+  (key: string, callOptions?: ShardCallOptions): object => {
+    const client: Record<string, (payload: unknown, options?: StreamOptions) => unknown> = {}
+    for (const method of methods)
+      client[method.name] = method.isStream
+        ? (payload, options) => invoke.subscribe(method, key, payload, options)
+        : (payload) => invoke.call(method, key, payload, callOptions)
+    return client
+  }
+
+/** What the service of a kind has for its methods. */
+export const entityService = (methods: ReadonlyArray<Method>, shards: FullShards) => {
+  const invoke = invokeAt(shards)
+  return { client: entityClient(methods, invoke), "~invoke": invoke }
+}
+
+/** The `client` of the kind itself, whose methods need its service. */
+export const entityCalls = <Id>(
+  methods: ReadonlyArray<Method>,
+  service: Pick<Context.Service<Id, { readonly "~invoke": Invoke }>, "use" | "useSync">
+) => ({
+  client: entityClient(methods, {
+    call: (...args) => service.use((own) => own["~invoke"].call(...args)),
+    subscribe: (...args) => Stream.unwrap(service.useSync((own) => own["~invoke"].subscribe(...args)))
+  })
+})

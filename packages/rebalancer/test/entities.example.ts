@@ -1,0 +1,108 @@
+/** What the types of entities accept and refuse. `packages:try` compiles this file against the packed types. */
+// @effect-diagnostics missingEffectContext:off missingEffectError:off
+import { type ShardCallFailed, ShardKind, ShardLease, type ShardsOf } from "@coterie/rebalancer"
+import { Console, Context, Effect, Layer, Schema, Stream, SubscriptionRef } from "effect"
+import { Rpc, RpcGroup } from "effect/rpc"
+
+class Insufficient extends Schema.TaggedError<Insufficient>()("Insufficient", {}) {}
+
+class Ledger extends Context.Service<
+  Ledger,
+  {
+    readonly fence: (lease: ShardLease["Service"]) => Effect.Effect<void>
+    readonly load: (id: string) => Effect.Effect<number>
+    readonly save: (id: string, balance: number, lease: ShardLease["Service"]) => Effect.Effect<void>
+  }
+>()("example/Ledger") {}
+
+const AccountRpcs = RpcGroup.make(
+  Rpc.make("Balance", { success: Schema.Int }),
+  Rpc.make("Withdraw", { payload: { amount: Schema.Int }, success: Schema.Int, error: Insufficient }),
+  Rpc.make("Watch", { success: Schema.Int, stream: true })
+)
+
+const Accounts = ShardKind.make({ name: "accounts", shards: 30, rpcs: AccountRpcs })
+
+const account = Effect.fn(function* (id: string) {
+  const ledger = yield* Ledger
+  const lease = yield* ShardLease
+  const balance = yield* SubscriptionRef.make(yield* ledger.load(id))
+  return Accounts.of({
+    Balance: () => SubscriptionRef.get(balance),
+    Withdraw: Effect.fn(function* ({ amount }) {
+      const left = (yield* SubscriptionRef.get(balance)) - amount
+      if (left < 0) return yield* new Insufficient()
+      yield* ledger.save(id, left, lease)
+      yield* SubscriptionRef.set(balance, left)
+      return left
+    }),
+    Watch: () => SubscriptionRef.changes(balance)
+  })
+})
+
+const run = Effect.fn(function* () {
+  yield* (yield* Ledger).fence(yield* ShardLease)
+  yield* Accounts.entities(account, { idle: "1 minute" })
+})
+const accounts: Layer.Layer<ShardsOf<"accounts">, never, Ledger> = Accounts.layerLocal({ run })
+
+const withdraw: Effect.Effect<number, Insufficient | ShardCallFailed, ShardsOf<"accounts">> = Accounts.client("ann", {
+  timeout: "20 seconds"
+}).Withdraw({ amount: 5 })
+
+const ann = Accounts.client("ann")
+const watch: Stream.Stream<number, ShardCallFailed, ShardsOf<"accounts">> = ann.Watch()
+
+const fine = { Balance: () => Effect.succeed(0), Withdraw: () => Effect.succeed(0), Watch: () => Stream.make(0) }
+const withBalance = <R>(Balance: () => Effect.Effect<number, ShardCallFailed, R>) =>
+  Accounts.layerLocal({ run: () => Accounts.entities(() => Effect.succeed(Accounts.of({ ...fine, Balance }))) })
+const start = (layer: Layer.Layer<ShardsOf<"accounts">>) => layer
+declare const NeedsLedger: Schema.Codec<string, string, Ledger>
+
+const neverRun = () => [
+  watch,
+  Accounts.layer({ run }),
+  ann.Watch(undefined, { timeout: "1 minute", onReopen: Effect.void }),
+  Accounts.useSync(({ client }): Effect.Effect<number, ShardCallFailed> => client("ann").Balance()),
+  Accounts.of({ ...fine, Watch: (_, { last = 0, resume }) => Stream.make(resume(last) + 1) }),
+  start(withBalance(() => ann.Balance())),
+  start(withBalance(() => Effect.as(Effect.scope, 0))),
+  // @ts-expect-error -- a handler needs the Ledger
+  start(withBalance(() => Ledger.use((ledger) => ledger.load("ann")))),
+  // @ts-expect-error -- the build needs the Ledger
+  start(accounts),
+  // @ts-expect-error -- a wrong payload
+  ann.Withdraw({ amount: "5" }),
+  // @ts-expect-error -- no payload
+  ann.Withdraw(),
+  // @ts-expect-error -- no such method
+  ann.Deposit,
+  // @ts-expect-error -- a missing handler
+  Accounts.of({ Balance: fine.Balance, Watch: fine.Watch }),
+  // @ts-expect-error -- a missing handler, without `of`
+  Accounts.entities(() => Effect.succeed({ Balance: fine.Balance })),
+  // @ts-expect-error -- the error of another method
+  Accounts.of({ ...fine, Balance: () => Effect.fail(new Insufficient()) }),
+  // @ts-expect-error -- an undeclared error of a stream
+  Accounts.of({ ...fine, Watch: () => Stream.fail(new Insufficient()) }),
+  // @ts-expect-error -- a wrong reply
+  Accounts.of({ ...fine, Balance: () => Effect.succeed("5") }),
+  // @ts-expect-error -- a promise
+  Accounts.of({ ...fine, Balance: () => Promise.resolve(5) }),
+  // @ts-expect-error -- a stream for a call
+  Accounts.of({ ...fine, Balance: fine.Watch }),
+  // @ts-expect-error -- a schema that needs a service
+  ShardKind.make({ name: "needy", shards: 1, rpcs: RpcGroup.make(Rpc.make("Get", { success: NeedsLedger })) }),
+  // @ts-expect-error -- a request beside rpcs
+  ShardKind.make({ name: "both", shards: 1, rpcs: AccountRpcs, request: Schema.String }),
+  // @ts-expect-error -- entities outside of run
+  Effect.runPromise(Effect.scoped(Accounts.entities(() => Effect.succeed(fine))))
+]
+
+const ledger = Layer.succeed(Ledger, {
+  fence: () => Effect.void,
+  load: () => Effect.succeed(8),
+  save: () => Effect.void
+})
+const left = await Effect.runPromise(Effect.provide(withdraw, Layer.provide(accounts, ledger)))
+Effect.runSync(Console.log(`ann has ${left} left; ${neverRun.name} holds what the types refuse`))
