@@ -52,6 +52,7 @@ export { FilePromiseStore } from "./strategies/leasedQuorum/FilePromiseStore.ts"
 export { openStore } from "./lead/openStore.ts"
 export { askLeader, NoLeader } from "./leadership/askLeader.ts"
 export { campaign } from "./leadership/campaign.ts"
+export { leaderTask } from "./leadership/leaderTask.ts"
 export { watchConfigs } from "./leadership/configPiggyback.ts"
 export {
   type ClusterLeader,

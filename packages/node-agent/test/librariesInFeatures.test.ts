@@ -7,6 +7,7 @@ import {
   HeartbeatLeaseTransport,
   InMemoryGroups,
   LeaderLease,
+  leaderTask,
   LeasedQuorumElection,
   LeaseElection,
   LeaseStore,
@@ -43,6 +44,7 @@ import { eventually } from "./swimFleet.ts"
 import { temporaryFolder } from "./temporaryFolder.ts"
 
 const mine = (layer) => defineFeature({ name: "mine", layer: () => layer })
+const whileLeading = (task) => Layer.effectDiscard(AgentElection.use((agents) => agents.whileLeading(task)))
 
 const start = (features, keys = {}, parts = {}) =>
   Effect.gen(function* () {
@@ -177,10 +179,25 @@ describe("a feature", () => {
       Rebalancer.use((sweeps) => sweeps.run()),
       loop
     )
-    const leading = Layer.effectDiscard(AgentElection.use((agents) => agents.whileLeading(run)))
-    yield* drainNode(yield* start([drain, mine(leading), rebalancer]), "x")
+    yield* drainNode(yield* start([drain, mine(whileLeading(run)), rebalancer]), "x")
     yield* until("yyyy")
   })
+
+  for (const [name, layerOf, keys] of [
+    ["leaderTask", leaderTask, {}],
+    ["whileLeading", whileLeading, {}],
+    ["whileLeading without an election", whileLeading, { election: { strategy: "none" } }]
+  ] as const)
+    test(`runs a task of ${name} again after a defect`, function* (log) {
+      let starts = 0
+      const task = Effect.suspend(() => (++starts < 3 ? Effect.die(new Error("a bug")) : Effect.never))
+      yield* start([mine(layerOf(task))], keys)
+      yield* eventually(
+        Effect.sync(() => starts),
+        (count) => count === 3
+      )
+      assert.match(log.join(), /failed/)
+    })
 
   test("is warned if it replaces the Membership of later features", function* (log) {
     yield* start([mine(StaticMembership.layer({ self: "other" }))])
@@ -188,8 +205,10 @@ describe("a feature", () => {
   })
 
   test("that needs Election names the key to change in an agent without one", function* () {
-    const failure = yield* Effect.flip(start([mine(rooms)], { election: { strategy: "none" } }))
-    assert.deepInclude(failure, { key: "election.strategy" })
+    for (const layer of [rooms, leaderTask(Effect.void)]) {
+      const failure = yield* Effect.flip(start([mine(layer)], { election: { strategy: "none" } }))
+      assert.deepInclude(failure, { key: "election.strategy" })
+    }
   })
 
   test("that needs LeaderLease at its start is told of fencedDispatcher", function* () {

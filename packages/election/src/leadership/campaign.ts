@@ -24,7 +24,10 @@ const backOffAfter = (failuresInARow: () => number) =>
  *
  * When the effect fails, the failure is logged and counted, and the node resigns so that another member can lead. The
  * next campaign waits 1 s, doubling up to 1 min with jitter; a run of a minute resets the wait. `backOff` replaces this
- * schedule; when it ends, the last failure is the result. After a defect the node resigns and does not try again.
+ * schedule; when it ends, the last failure is the result.
+ *
+ * A defect also makes the node resign, but ends the campaign, as does an effect that interrupts itself. The node may
+ * then lead again without running the effect, so use `leaderTask` for work that runs in the background.
  */
 export const campaign = Effect.fn("campaign")(function* <A, E, R>(
   effect: Effect.Effect<A, E, R>,

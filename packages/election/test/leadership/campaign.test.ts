@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
-import { Clock, Duration, Effect, Fiber, Layer, Ref, Schedule, SubscriptionRef } from "effect"
+import { Clock, Context, Duration, Effect, Fiber, Layer, Ref, Schedule, SubscriptionRef } from "effect"
 import { TestClock } from "effect/testing"
 
-import { campaign, Election, LeaderLease, type Leadership, makeLeaderWork } from "../../src/index.ts"
+import { campaign, Election, LeaderLease, type Leadership, leaderTask, makeLeaderWork } from "../../src/index.ts"
 import { counted } from "../support/counted.ts"
 
 /** An election that node a wins whenever it did not just resign; `leadership` is the test's to set. */
@@ -106,6 +106,60 @@ describe("campaign", () => {
       const died = yield* Effect.exit(Effect.provide(campaign(Effect.die("bug")), election))
       assert.strictEqual(died._tag, "Failure")
       assert.strictEqual(yield* resignations, 4)
+    })
+  )
+})
+
+describe("leaderTask", () => {
+  const endings = {
+    fails: Effect.fail("no"),
+    "has a defect": Effect.die("bug"),
+    "ends as interrupted": Effect.interrupt,
+    "interrupts its fiber": Effect.withFiber((fiber) =>
+      Effect.andThen(
+        Effect.sync(() => fiber.interruptUnsafe()),
+        Effect.never
+      )
+    ),
+    "fails, and has a defect in a finalizer": Effect.andThen(
+      Effect.addFinalizer(() => Effect.die("bug")),
+      Effect.fail("no")
+    )
+  }
+  for (const [name, ending] of Object.entries(endings))
+    it.effect(`resigns and tries again after a pause if the task ${name}`, () =>
+      Effect.gen(function* () {
+        const { election, resignations } = yield* electionOfA
+        let starts = 0
+        yield* Layer.build(
+          Layer.provide(leaderTask(Effect.suspend(() => (++starts < 3 ? ending : Effect.never))), election)
+        )
+        yield* pass(0.5)
+        assert.strictEqual(starts, 1)
+        yield* pass(10)
+        assert.deepStrictEqual([starts, yield* resignations], [3, 2])
+      })
+    )
+
+  it.effect("runs a task that returns once in each term, with its services and a scope for the term", () =>
+    Effect.gen(function* () {
+      const { election, resignations, set } = yield* electionOfA
+      const Log = Context.Service<Array<string>>("test/Log")
+      const log: Array<string> = []
+      const task = Effect.gen(function* () {
+        const lines = yield* Log
+        const { token } = yield* LeaderLease
+        lines.push(`start ${token}`)
+        yield* Effect.addFinalizer(() => Effect.sync(() => lines.push(`end ${token}`)))
+      })
+      yield* Effect.gen(function* () {
+        yield* pass(5)
+        assert.deepStrictEqual(log, ["start 1"])
+        yield* Effect.andThen(set("b", 2), pass(1))
+        yield* Effect.andThen(set("a", 3), pass(1))
+      }).pipe(Effect.provide(Layer.provide(leaderTask(task), [election, Layer.succeed(Log, log)])))
+      assert.deepStrictEqual(log, ["start 1", "end 1", "start 3", "end 3"])
+      assert.strictEqual(yield* resignations, 0)
     })
   )
 })

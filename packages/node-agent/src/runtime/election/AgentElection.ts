@@ -37,8 +37,9 @@ export class AgentElection extends Context.Service<
     /** Defined if the agents keep their votes and registers on their own disks. */
     readonly stateDisks?: StateDisks | undefined
     /**
-     * Runs the task whenever this agent leads, until the scope closes. The task may require `LeaderLease`. Without an
-     * election, every agent runs it, with no fencing token.
+     * Runs the task whenever this agent leads, until it returns or the scope closes. The task may require
+     * `LeaderLease`. After a defect, the agent resigns, and tries again after a pause that grows from 1 s to 1 min.
+     * Without an election, every agent runs the task, with no fencing token, and restarts it 1 s after a defect.
      */
     whileLeading(task: Effect.Effect<void, never, LeaderLease>): Effect.Effect<void, never, Scope.Scope>
   }

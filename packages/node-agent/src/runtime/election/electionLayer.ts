@@ -1,6 +1,7 @@
 import { answerFollowers, campaign, Election, LeaderLease, makeClusterLeader } from "@coterie/election"
 import { Membership } from "@coterie/membership"
-import { Context, Duration, Effect, Layer, Stream } from "effect"
+import { keepRunning } from "@coterie/membership/keepRunning"
+import { Cause, Context, Duration, Effect, Layer, Stream } from "effect"
 
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { hasVote, noVoteNotice } from "../../config/voters.ts"
@@ -35,7 +36,13 @@ const noElection: AgentElection["Service"] = {
   clusterLeader: undefined,
   leaderlessMillis: Effect.succeed(0),
   note: undefined,
-  whileLeading: (task) => task.pipe(Effect.provideService(LeaderLease, endlessLease), Effect.forkScoped, Effect.asVoid)
+  whileLeading: (task) =>
+    task.pipe(
+      Effect.provideService(LeaderLease, endlessLease),
+      keepRunning("leader", undefined, "1 second"),
+      Effect.forkScoped,
+      Effect.asVoid
+    )
 }
 
 const startElection = Effect.fnUntraced(function* (config: RuntimeConfig, strategy: ElectionStrategy) {
@@ -62,7 +69,12 @@ const startElection = Effect.fnUntraced(function* (config: RuntimeConfig, strate
         ? yield* watchStateDisks(config)
         : undefined,
     whileLeading: (task) =>
-      campaign(task).pipe(Effect.provideService(Election, election), Effect.forkScoped, Effect.asVoid)
+      // `campaign` tries again only after a failure.
+      campaign(Effect.catchCause(task, (cause) => Effect.fail(Cause.squash(cause)))).pipe(
+        Effect.provideService(Election, election),
+        Effect.forkScoped,
+        Effect.asVoid
+      )
   }
   return service
 })

@@ -3,7 +3,7 @@ import { Election } from "@coterie/election"
 import { Membership } from "@coterie/membership"
 import { keepRunning } from "@coterie/membership/keepRunning"
 import { checkLayerOptions } from "@coterie/membership/options"
-import { Context, Deferred, Duration, Effect, Layer, Scope, Struct } from "effect"
+import { Context, Deferred, Duration, Effect, Layer, Option, Scope, Struct } from "effect"
 
 import { notMine, refuse, type Send } from "../calls/Attempt.ts"
 import { type Caller, effectCall, makeCaller } from "../calls/callOwner.ts"
@@ -22,6 +22,7 @@ import { readsOf } from "../standbys/readMessages.ts"
 import { effectSubscribe } from "../streams/subscribe.ts"
 import type { FullShards } from "./deferredShards.ts"
 import { joinShards } from "./joinShards.ts"
+import { KindSupervisor } from "./KindSupervisor.ts"
 
 /** `Shards`, and what `runShards` needs beyond that service. */
 export class ClusterShards extends Context.Service<
@@ -47,10 +48,10 @@ type Input<State, R, R2> = (typeof ShardsOptions)["~type.make.in"] & ShardCode<S
 
 /** Takes part until the scope closes; then it hands its shards over first. */
 export const makeClusterShards = Effect.fnUntraced(function* <State, R, R2>(input: Input<State, R, R2>) {
-  const options = yield* checkLayerOptions("Shards", ShardsOptions, Struct.omit(input, ["run", "state"]), [
-    "run",
-    "state"
-  ])
+  const supervisor = Option.getOrUndefined(yield* Effect.serviceOption(KindSupervisor))
+  const given = { ...Struct.omit(input, ["run", "state"]), interval: input.interval ?? supervisor?.interval }
+  const options = yield* checkLayerOptions("Shards", ShardsOptions, given, ["run", "state"])
+  const supervised = yield* supervisor?.admit(options) ?? Effect.undefined
   const { handOver, name, shards: count } = options
   // Outlives the handover at the end, which needs leases to be renewed and calls to go on.
   const inScope = Scope.provide(yield* Scope.fork(yield* Effect.scope))
@@ -64,14 +65,17 @@ export const makeClusterShards = Effect.fnUntraced(function* <State, R, R2>(inpu
 
   const left = yield* Deferred.make<void>()
   const leave = (linger: Effect.Effect<void>, group?: StopGroup) =>
-    leaveShards(host, {
-      work,
-      group,
-      handOver,
-      mayStop: node.mayStop,
-      endCalls: Effect.andThen(linger, Effect.all([caller.finish, reader.finish], { concurrency: 2, discard: true })),
-      closeCopies: joined.copies?.stop ?? Effect.void
-    }).pipe(
+    Effect.andThen(
+      supervised?.beforeLeaving ?? Effect.void,
+      leaveShards(host, {
+        work,
+        group,
+        handOver,
+        mayStop: node.mayStop,
+        endCalls: Effect.andThen(linger, Effect.all([caller.finish, reader.finish], { concurrency: 2, discard: true })),
+        closeCopies: joined.copies?.stop ?? Effect.void
+      })
+    ).pipe(
       Effect.ensuring(Deferred.succeed(left, undefined)),
       Effect.when(Deferred.succeed(leaving, undefined)),
       Effect.asVoid
@@ -105,6 +109,7 @@ export const makeClusterShards = Effect.fnUntraced(function* <State, R, R2>(inpu
   }
   const isWithdrawing = () => host.state.draining || Deferred.isDoneUnsafe(leaving)
   const accepted = host.until(() => host.state.owners.known.version > 0)
+  if (supervised !== undefined) yield* inScope(supervised.joined({ shards, accepted, isWithdrawing }))
   return { shards, caller, reader, accepted, isWithdrawing, handlers: work.handlers, leave }
 })
 

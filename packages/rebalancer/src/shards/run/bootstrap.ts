@@ -14,9 +14,22 @@ import { Duration, Effect, Layer, Schema } from "effect"
 import { ShardsOptions } from "../model/ShardsOptions.ts"
 import type { bootstrapAmongPeers } from "./bootstrapAmongPeers.ts"
 import type { bootstrapAtStore } from "./bootstrapAtStore.ts"
+import type { ShardCount } from "./shardCount.ts"
 
-const { backpressureCpu, capacity, expect, handOver, load, loadsAtOnce, name, shards, standbys, warmUp, zone } =
-  ShardsOptions.fields
+const {
+  backpressureCpu,
+  capacity,
+  expect,
+  handOver,
+  load,
+  loadsAtOnce,
+  name,
+  previousShards,
+  shards,
+  standbys,
+  warmUp,
+  zone
+} = ShardsOptions.fields
 
 const Port = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 65_535 }))
 
@@ -45,8 +58,8 @@ const secretProblem = (options: { readonly store?: Store; readonly secret?: stri
 const isOutageTime = (time: Duration.Duration, lease: Duration.Duration): boolean =>
   Duration.isGreaterThan(time, lease) && Duration.isLessThanOrEqualTo(time, Duration.days(1))
 
-/** Where the processes meet, and what they run shards of. */
-export const RunOptions = Schema.Struct({
+/** Where the processes meet, and which ports they open; `clusterProblem` checks how the options fit together. */
+export const clusterOptions = {
   ...placeOptions,
   /**
    * How long the coordinator may be unreachable, 500 ms to 1 day. It must be the same in every process. A dead
@@ -59,8 +72,6 @@ export const RunOptions = Schema.Struct({
    * twice `lease`.
    */
   storeOutage: Schema.optionalKey(Time),
-  /** With a store: the old number of shards, when you change `shards`. Stop all processes first. */
-  previousShards: Schema.optionalKey(shards),
   /**
    * With a store: the IP address at which this process listens. Required with every store but `sqlite:`, where it is
    * 127.0.0.1.
@@ -108,9 +119,45 @@ export const RunOptions = Schema.Struct({
    */
   ops: Schema.optionalKey(Port),
   /** A port on `host`, or on this peer's address, for `/health/live` and `/health/ready`. Kinds of shards may share it. */
-  probes: Schema.optionalKey(Port),
+  probes: Schema.optionalKey(Port)
+}
+
+/** A cluster's name and its checked options. */
+export type ClusterPlace = Schema.Struct<typeof clusterOptions>["Type"] & { readonly name: string }
+
+/** What is wrong with the options together, if anything. */
+export const clusterProblem = (options: ClusterPlace) => {
+  const problem = placeProblem(options)
+  if (problem !== undefined) return problem
+  const { host, store, storeOutage } = options
+  if (store === undefined) {
+    const needsStore = (["storeOutage", "previousShards"] as const).find((option) => option in options)
+    if (needsStore !== undefined) return { path: [needsStore], issue: `${needsStore} is for a store, not for peers` }
+    const misplaced = (["port", "advertise", "sealed"] as const).find((option) => option in options)
+    return (
+      misplaced && {
+        path: [misplaced],
+        issue: `${misplaced} is for a store; peers have their URLs and a secret`
+      }
+    )
+  }
+  if (storeOutage !== undefined && !isOutageTime(storeOutage, leaseOf(options)))
+    return wrongOption(options, "storeOutage", "must be longer than lease, and 1 day at most")
+  const aboutSecret = secretProblem(options)
+  if (aboutSecret !== undefined) return aboutSecret
+  if ((typeof store === "string" && store.trim().startsWith("sqlite:")) || host !== undefined) return undefined
+  return {
+    path: ["host"],
+    issue: "host is needed with this store: the IP address at which the other processes reach this one"
+  }
+}
+
+/** Where the processes meet, and what they run shards of. */
+export const RunOptions = Schema.Struct({
+  ...clusterOptions,
   name,
   shards,
+  previousShards,
   capacity,
   load,
   backpressureCpu,
@@ -120,33 +167,7 @@ export const RunOptions = Schema.Struct({
   zone,
   warmUp,
   loadsAtOnce
-}).check(
-  Schema.makeFilter((options) => {
-    const problem = placeProblem(options)
-    if (problem !== undefined) return problem
-    const { host, store, storeOutage } = options
-    if (store === undefined) {
-      const needsStore = (["storeOutage", "previousShards"] as const).find((option) => option in options)
-      if (needsStore !== undefined) return { path: [needsStore], issue: `${needsStore} is for a store, not for peers` }
-      const misplaced = (["port", "advertise", "sealed"] as const).find((option) => option in options)
-      return (
-        misplaced && {
-          path: [misplaced],
-          issue: `${misplaced} is for a store; peers have their URLs and a secret`
-        }
-      )
-    }
-    if (storeOutage !== undefined && !isOutageTime(storeOutage, leaseOf(options)))
-      return wrongOption(options, "storeOutage", "must be longer than lease, and 1 day at most")
-    const aboutSecret = secretProblem(options)
-    if (aboutSecret !== undefined) return aboutSecret
-    if ((typeof store === "string" && store.trim().startsWith("sqlite:")) || host !== undefined) return undefined
-    return {
-      path: ["host"],
-      issue: "host is needed with this store: the IP address at which the other processes reach this one"
-    }
-  })
-)
+}).check(Schema.makeFilter(clusterProblem))
 /** The options with every default filled in. */
 export type RunOptions = typeof RunOptions.Type
 
@@ -162,20 +183,28 @@ export const leaseOf = ({
 /** A port, a file or the store cannot be opened, or the store shows that an option is wrong. */
 export type BootstrapFailure = Layer.Error<ReturnType<typeof bootstrapAmongPeers | typeof bootstrapAtStore>>
 
-/** Meets the other processes. */
-export const bootstrap = (options: RunOptions): Layer.Layer<Election | Membership | PeerCalls, BootstrapFailure> =>
-  Layer.unwrap(Effect.andThen(warnOfUnused(options), choose(options))).pipe(
+/** How often a process renews its shards' leases. */
+export const intervalOf = (options: ClusterPlace): Duration.Duration => Duration.divideUnsafe(leaseOf(options), 4)
+
+/** Meets the other processes. `of` names the caller in warnings. With `count`, the store guards the number of shards. */
+export const bootstrap = (
+  of: string,
+  options: ClusterPlace,
+  count?: ShardCount
+): Layer.Layer<Election | Membership | PeerCalls, BootstrapFailure> =>
+  Layer.unwrap(Effect.andThen(warnOfUnused(of, options), choose(options, count))).pipe(
     // Merged, because the leases of shards and the ages of copies must count a suspension too.
     Layer.provideMerge(layerSuspendClock)
   )
 
-const warnOfUnused = (options: RunOptions): Effect.Effect<void> =>
+const warnOfUnused = (of: string, options: ClusterPlace): Effect.Effect<void> =>
   options.peers !== undefined && options.host !== undefined
-    ? Effect.logWarning("runShards: ignores host, which is for a store; a peer listens at its URL")
-    : warnOfStateFile("runShards", options)
+    ? Effect.logWarning(`${of}: ignores host, which is for a store; a peer listens at its URL`)
+    : warnOfStateFile(of, options)
 
 const choose = (
-  options: RunOptions
+  options: ClusterPlace,
+  count: ShardCount | undefined
 ): Effect.Effect<Layer.Layer<Election | Membership | PeerCalls, BootstrapFailure>> => {
   const { advertise, host = "127.0.0.1", name, peers, port = 0, sealed, secret, stateFile } = options
   const { self = `${hostname()}-${process.pid}`, store = "" } = options
@@ -198,8 +227,7 @@ const choose = (
         advertise: advertise === undefined ? undefined : withPort(advertise),
         lease,
         storeOutage: options.storeOutage,
-        shards: options.shards,
-        previousShards: options.previousShards,
+        count,
         sealed,
         secret
       })

@@ -16,7 +16,7 @@ import { withStandAside } from "./standAside.ts"
 import { givenSecret, makeStoreSecret } from "./storeSecret.ts"
 import { waitForName } from "./waitForName.ts"
 
-export interface StoreBootstrap extends ShardCount {
+export interface StoreBootstrap {
   readonly store: Store
   /** Name of the lease and of the cluster. */
   readonly name: string
@@ -28,6 +28,8 @@ export interface StoreBootstrap extends ShardCount {
   readonly advertise: string | undefined
   readonly lease: Duration.Duration
   readonly storeOutage: Duration.Duration | undefined
+  /** Undefined if the kinds of shards are not known yet. */
+  readonly count: ShardCount | undefined
   readonly sealed: boolean | undefined
   /** Used instead of a secret in the store. */
   readonly secret: string | undefined
@@ -37,10 +39,10 @@ export interface StoreBootstrap extends ShardCount {
 export const bootstrapAtStore = (options: StoreBootstrap) =>
   Layer.unwrap(
     Effect.gen(function* () {
-      const { lease, name, sealed, self, storeOutage } = options
+      const { count, lease, name, sealed, self, storeOutage } = options
       const transport = yield* openPort(options)
       const { standAside, store } = withStandAside(yield* LeaseStore, lease)
-      const checkCount = checkShardCount(store, options)
+      const checkCount = count === undefined ? Effect.void : checkShardCount(store, count)
       const secret = options.secret === undefined ? yield* makeStoreSecret(name, sealed) : givenSecret(options.secret)
       // A store that is down does not hold up the start. The number is checked again before this process coordinates.
       yield* checkCount.pipe(

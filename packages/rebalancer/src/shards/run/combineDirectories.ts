@@ -1,24 +1,39 @@
-/** One `ShardDirectory` for several kinds of shards, each of which has a coordinator of its own. */
+/** One `ShardDirectory` for several clusters, each of which has a coordinator of its own. */
 import { Effect } from "effect"
 
 import { ShardsUnknown } from "../model/shardReports.ts"
 import type { ShardDirectory } from "../node/ShardDirectory.ts"
 
-/** Answers from the directories that the map holds at the moment of each question, by the name of their shards. */
+/** Answers from the directories that the map holds at the moment of each question, by the name of their cluster. */
 export const combineDirectories = (
   directories: ReadonlyMap<string, ShardDirectory["Service"]>
 ): ShardDirectory["Service"] => {
-  const directoryOf = (wanted: string | undefined) =>
-    Effect.suspend(() => {
-      const names = [...directories.keys()]
-      const found = directories.get(wanted ?? (names.length === 1 ? (names[0] ?? "") : ""))
-      if (found !== undefined) return Effect.succeed(found)
-      const detail =
-        wanted === undefined
-          ? `say which shards you mean: ${names.join(", ")}`
-          : `no process runs shards called ${wanted}; there are ${names.join(", ")}`
-      return Effect.fail(new ShardsUnknown({ detail }))
-    })
+  const directoryOf = Effect.fnUntraced(function* (wanted: string | undefined) {
+    const all = [...directories.values()]
+    const known = all.length === 1 ? all[0] : directories.get(wanted ?? "")
+    if (known !== undefined) return known
+    // The kinds of a `ShardCluster` have other names than their cluster.
+    const kinds = yield* Effect.forEach(
+      directories,
+      ([cluster, directory]) =>
+        directory.spaces.pipe(
+          Effect.orElseSucceed(() => [{ name: cluster }]),
+          Effect.map((spaces) => spaces.map(({ name }) => ({ name, directory })))
+        ),
+      { concurrency: "unbounded" }
+    )
+    const found = kinds.flat().find(({ name }) => name === wanted)
+    if (found !== undefined) return found.directory
+    const names = kinds
+      .flat()
+      .map(({ name }) => name)
+      .join(", ")
+    const detail =
+      wanted === undefined
+        ? `say which shards you mean: ${names}`
+        : `no process runs shards called ${wanted}; there are ${names}`
+    return yield* new ShardsUnknown({ detail })
+  })
   return {
     spaces: Effect.suspend(() =>
       Effect.forEach([...directories.values()], ({ spaces }) => spaces, { concurrency: "unbounded" })

@@ -3,41 +3,42 @@ import { createServer } from "node:http"
 
 import { formatHostPort } from "@coterie/membership/hostPort"
 import { OptionInvalid } from "@coterie/membership/options"
-import { Effect, Layer } from "effect"
+import { Effect } from "effect"
 
-import { ClusterShards } from "../node/clusterShards.ts"
-import type { RunOptions } from "./bootstrap.ts"
+import type { JoinedKind } from "../node/KindSupervisor.ts"
+import type { ClusterPlace } from "./bootstrap.ts"
 import { sharedByProcess } from "./sharedByProcess.ts"
 
+/** Answers until the scope closes, if there is a port. Fails with `OptionInvalid` when the port cannot be opened. */
+export const serveProbes = Effect.fnUntraced(function* (options: ClusterPlace, isReady: () => boolean) {
+  const { name, probes: port } = options
+  if (port === undefined) return
+  const host = hostOf(options)
+  const kinds = yield* servers(formatHostPort({ host, port }), name, serve(host, port))
+  kinds.set(name, isReady)
+  yield* Effect.addFinalizer(() => Effect.sync(() => kinds.delete(name)))
+})
+
 /**
- * Answers until the scope closes. Fails with `OptionInvalid` when the port cannot be opened.
+ * Returns a function that says whether these shards are ready.
  *
  * Once ready, a process stays ready until it withdraws. If readiness followed the whole cluster, one death would make
  * every process unready.
  */
-export const serveProbes = (options: RunOptions): Layer.Layer<never, OptionInvalid, ClusterShards> =>
-  Layer.effectDiscard(
-    Effect.gen(function* () {
-      const { name, probes: port } = options
-      if (port === undefined) return
-      const { isWithdrawing, shards } = yield* ClusterShards
-      const host = hostOf(options)
-      const kinds = yield* servers(formatHostPort({ host, port }), name, serve(host, port))
-      let hasStarted = false
-      kinds.set(name, () => hasStarted && !isWithdrawing())
-      yield* Effect.addFinalizer(() => Effect.sync(() => kinds.delete(name)))
-      yield* shards.ready.pipe(
-        Effect.map(() => (hasStarted = true)),
-        Effect.exit,
-        Effect.forkScoped
-      )
-    })
+export const followReadiness = Effect.fnUntraced(function* ({ isWithdrawing, shards }: JoinedKind) {
+  let hasStarted = false
+  yield* shards.ready.pipe(
+    Effect.map(() => (hasStarted = true)),
+    Effect.exit,
+    Effect.forkScoped
   )
+  return (): boolean => hasStarted && !isWithdrawing()
+})
 
-const hostOf = ({ host = "127.0.0.1", peers, self = "" }: RunOptions): string =>
+const hostOf = ({ host = "127.0.0.1", peers, self = "" }: ClusterPlace): string =>
   peers === undefined ? host : new URL(peers[self] ?? "").hostname.replace(/^\[(.*)\]$/, "$1")
 
-/** Whether each kind of shards is ready, by its name. */
+/** Whether each cluster is ready, by its name. */
 type Kinds = Map<string, () => boolean>
 
 const servers = sharedByProcess<Kinds>()

@@ -1,4 +1,7 @@
-/** Lets `coterie shards`, a browser and Prometheus ask a program that `runShards` runs, on this machine only. */
+/**
+ * Lets `coterie shards`, a browser and Prometheus ask a program with `runShards` or `ShardCluster`, on this machine
+ * only.
+ */
 import { once } from "node:events"
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http"
 import { isIP } from "node:net"
@@ -7,7 +10,6 @@ import { Effect, Layer, Schedule } from "effect"
 import { HttpRouter } from "effect/http"
 
 import { pagePaths, servePage } from "../../servePage.ts"
-import { Shards } from "../../Shards.ts"
 import { shardRoutes } from "../api/shardsHandlers.ts"
 import { ShardDirectory } from "../node/ShardDirectory.ts"
 import { combineDirectories } from "./combineDirectories.ts"
@@ -21,10 +23,9 @@ const lookAgain = "1 second"
  * Answers on this port of the loopback interface until the scope closes. Any process can answer for all, so several may
  * name the same port: one has it, and when that one stops another takes it. Kinds of shards in one process share it.
  */
-export const serveShards = (port: number): Layer.Layer<never, never, Shards | ShardDirectory> =>
+export const serveShards = (name: string, port: number): Layer.Layer<never, never, ShardDirectory> =>
   Layer.effectDiscard(
     Effect.gen(function* () {
-      const { name } = yield* Shards
       const directories = yield* servers(String(port), name, serve(port))
       directories.set(name, yield* ShardDirectory)
       yield* Effect.addFinalizer(() => Effect.sync(() => directories.delete(name)))
@@ -81,7 +82,7 @@ const onlyShows = {
   title: "Method Not Allowed",
   status: 405,
   detail:
-    "this is a program with runShards, whose API is read-only: it drains when it calls drain(), or when it is stopped with SIGTERM"
+    "this is a program with runShards or ShardCluster, whose API is read-only: it drains when it calls drain(), or when it is stopped with SIGTERM"
 }
 
 const page = servePage(async () => (await import("../../page/builtPage.ts")).builtPage)

@@ -25,9 +25,14 @@ export const checkShardCount = (
 ): Effect.Effect<void, LeaseStoreError | OptionInvalid> =>
   Effect.flatMap(notes?.read(name, note) ?? Effect.undefined, (stored) => {
     if (stored === undefined || [shards, previousShards].includes(Number(stored.text))) return Effect.void
-    const detail = `shards is ${shards}, but the store remembers ${stored.text} shards of ${name}, and keys would map to other shards. Set shards: ${stored.text}. To change the number, stop all processes, move your data, and start them with previousShards: ${stored.text}`
-    return Effect.fail(new OptionInvalid({ of: "runShards", option: "shards", detail }))
+    return Effect.fail(otherCount({ name, shards }, stored.text))
   })
+
+/** The refusal of a number other than the stored one. */
+export const otherCount = ({ name, shards }: ShardCount, stored: string): OptionInvalid => {
+  const detail = `shards is ${shards}, but the store remembers ${stored} shards of ${name}, and keys would map to other shards. Set shards: ${stored}. To change the number, stop all processes, move your data, and start them with previousShards: ${stored}`
+  return new OptionInvalid({ of: "runShards", option: "shards", detail })
+}
 
 /**
  * Stores the number whenever this process coordinates shards with it. A process that the others refuse for its number

@@ -60,7 +60,7 @@ export const makeStoreSecret = Effect.fnUntraced(function* (name: string, wanted
 })
 
 /** Makes the record say what `decide` makes of it, and returns that. */
-const agree = Effect.fnUntraced(function* <Text extends string>(
+export const agree = Effect.fnUntraced(function* <Text extends string>(
   store: LeaseStore["Service"],
   record: string,
   decide: (stored: string | undefined) => Text

@@ -1,0 +1,63 @@
+/**
+ * The cluster below a program's kinds of shards, with Effect. It takes the options of `runShards` that say how the
+ * processes find each other. All kinds share its election.
+ */
+import type { Election } from "@coterie/election"
+import type { Membership, PeerCalls } from "@coterie/membership"
+import { checkLayerOptions, type OptionInvalid, type OptionsInput } from "@coterie/membership/options"
+import { Effect, Layer, Schema } from "effect"
+
+import { shardSetOptions } from "./shards/model/ShardsOptions.ts"
+import { KindSupervisor } from "./shards/node/KindSupervisor.ts"
+import { ShardDirectory } from "./shards/node/ShardDirectory.ts"
+import { bootstrap, type BootstrapFailure, clusterOptions, clusterProblem, intervalOf } from "./shards/run/bootstrap.ts"
+import { serveOps } from "./shards/run/serveOps.ts"
+import { refuseOption, superviseKinds } from "./shards/run/superviseKinds.ts"
+
+const Options = Schema.Struct({
+  /**
+   * The name of the cluster: 1 to 32 lower-case letters, digits and `._-`. **Another name is another cluster**, which
+   * runs the same keys a second time, with tokens that start again.
+   */
+  name: shardSetOptions.name,
+  ...clusterOptions
+}).check(Schema.makeFilter(clusterProblem))
+
+/** Options of `ShardCluster.layer`. Set `name`, and either `store` or `peers`. */
+export type ShardClusterOptions = OptionsInput<typeof Options>
+
+type Provided = Election | Membership | PeerCalls | ShardDirectory
+
+/**
+ * Provides what the layers of kinds and `leaderTask` need in production.
+ *
+ * @example
+ *   import { ShardKind } from "@coterie/rebalancer"
+ *   import { ShardCluster } from "@coterie/rebalancer/ShardCluster"
+ *   import { Effect, Layer, Schema } from "effect"
+ *
+ *   const Greeter = ShardKind.make({ name: "greeter", shards: 32, request: Schema.String, reply: Schema.String })
+ *   const layer = Greeter.layer({
+ *     run: () => Greeter.answer(({ question }) => Effect.succeed(`hello ${question}`))
+ *   }).pipe(Layer.provide(ShardCluster.layer({ name: "app", store: "sqlite:coterie.db" })))
+ *   console.log(await Effect.runPromise(Effect.provide(Greeter.call("acme", "Ada"), layer)))
+ */
+export const ShardCluster = {
+  /**
+   * Joins the cluster until the scope closes. Fails if a port, the state file or the store cannot be opened. An invalid
+   * option is a defect (`OptionInvalid`).
+   */
+  layer: (
+    input: ShardClusterOptions
+  ): Layer.Layer<Election | Membership | PeerCalls | ShardDirectory, Exclude<BootstrapFailure, OptionInvalid>> =>
+    Layer.unwrap(
+      Effect.map(checkLayerOptions("ShardCluster", Options, input), (options) =>
+        Layer.merge(Layer.effect(KindSupervisor, superviseKinds(options)), serveOps(options)).pipe(
+          // Without it, no shard would get an owner while a process without kinds leads.
+          Layer.provideMerge(ShardDirectory.layer({ interval: intervalOf(options) })),
+          Layer.provideMerge(bootstrap("ShardCluster", options)),
+          Layer.catchTag("OptionInvalid", (error) => Layer.effectContext<Provided, never, never>(refuseOption(error)))
+        )
+      )
+    )
+} as const

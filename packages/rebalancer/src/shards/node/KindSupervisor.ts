@@ -1,0 +1,34 @@
+/** What `ShardCluster.layer` does for the kinds of shards above it. Kinds on any other election run without it. */
+import { Context, type Duration, type Effect, type Scope } from "effect"
+
+import type { ShardsOptions } from "../model/ShardsOptions.ts"
+import type { ShardsService } from "../model/ShardsService.ts"
+
+/** A kind that has joined its cluster. */
+export interface JoinedKind {
+  readonly shards: ShardsService
+  /** Returns once a coordinator has placed shards, and has accepted this process's number of them. */
+  readonly accepted: Effect.Effect<void>
+  /** Whether this process is draining or stopping. */
+  readonly isWithdrawing: () => boolean
+}
+
+/** Follows the kinds of one process from their start to their stop. */
+export class KindSupervisor extends Context.Service<
+  KindSupervisor,
+  {
+    /** The default of a kind's `interval`. */
+    readonly interval: Duration.Duration
+    /** Keeps the process unready while the effect starts several kinds. */
+    startTogether<A, E, R>(start: Effect.Effect<A, E, R>): Effect.Effect<A, E, R>
+    /** Returns when the kind may join. Another number of shards than the store's is a defect. */
+    admit(kind: Pick<ShardsOptions, "name" | "shards" | "previousShards">): Effect.Effect<
+      {
+        readonly joined: (kind: JoinedKind) => Effect.Effect<void, never, Scope.Scope>
+        readonly beforeLeaving: Effect.Effect<void>
+      },
+      never,
+      Scope.Scope
+    >
+  }
+>()("@coterie/rebalancer/shards/KindSupervisor") {}
