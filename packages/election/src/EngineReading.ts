@@ -96,6 +96,8 @@ export const ReplicaCopy = Schema.Struct({
   state: Schema.Literals(["current", "behind", "cutOff", "down", "unknown"]),
   /** The member that this replica considers the leader, if that is not the group's `leader`. */
   follows: Schema.optional(Schema.String),
+  /** A follower that has failed a linearizable read while a majority of the voters served one. */
+  failsReads: Schema.optional(Schema.Boolean),
   /** The replica through which it gets the leader's writes. Such a copy does not count towards `copiesMin`. */
   source: Schema.optional(Schema.String),
   /** If the engine chooses the next leader, it prefers the lowest rank. Absent for a replica that it would never choose. */

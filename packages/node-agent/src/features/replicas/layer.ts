@@ -38,6 +38,7 @@ import { noCoordinator, replicasRules } from "./findings/core/rules.ts"
 import { replicasStatus } from "./findings/status.ts"
 import { makeInspector } from "./health/Inspector.ts"
 import { watchDamage } from "./health/watchDamage.ts"
+import { watchStalls } from "./health/watchStalls.ts"
 import type { ReplicaRequest } from "./model/coordinatorCalls.ts"
 import { movingReplica } from "./model/core/describeMove.ts"
 import type { GroupChange } from "./model/responses.ts"
@@ -130,7 +131,11 @@ const startNode = Effect.fnUntraced(function* (config: ReplicasConfig, settings:
   const node = { ...local, inspector: yield* makeInspector(local, calls, reports) }
   const { closePort, withPortClosed } = (yield* servePorts(node, calls, reports, yield* makeIsReplaced)) ?? {}
   const nodes = { ...calls, closePort, step: yield* serveSteps(node, closePort) }
-  yield* readPlatform(engine, reports, { ...node.inspector, notice: yield* watchDamage(node, calls) })
+  const watchers = [yield* watchDamage(node, calls), yield* watchStalls(node, calls)]
+  yield* readPlatform(engine, reports, {
+    ...node.inspector,
+    notice: (reading) => Effect.forEach(watchers, (notice) => notice(reading), { discard: true })
+  })
   yield* deposeDamaged(node, calls)
   return { calls, measureAt, node, nodes, reports, withPortClosed }
 })

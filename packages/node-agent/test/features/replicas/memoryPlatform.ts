@@ -169,6 +169,8 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
           const group = groupOf(name, Object.fromEntries(voters.map((voter) => [voter, "current"])), {
             leader
           })
+          for (const copy of group.copies)
+            if (find(name, copy.member)?.failsReads) Object.assign(copy, { state: "cutOff", failsReads: true })
           const { differsIn } = state
           const more = learners.map((member) => ({ member, canLead: false, state: "current", differsIn }))
           return Object.assign(group, { copies: group.copies.concat(more) })

@@ -4,7 +4,7 @@ import { listed } from "../../diagnosis/core/names.ts"
 import { applyRules, type Rule } from "../../diagnosis/core/rule.ts"
 import type { NodeState } from "../RaftSurvey.ts"
 import { earlierLook, type RaftFacts } from "./RaftFacts.ts"
-import { canSpare, type ClusterView, isElecting, type MemberView } from "./view/ClusterView.ts"
+import { canSpare, type ClusterView, isElecting, type MemberView, quorumOf } from "./view/ClusterView.ts"
 import { namesOf } from "./wording.ts"
 
 type View = ClusterView<NodeState>
@@ -137,11 +137,17 @@ const copyOf = (
 ): ReplicaCopy => {
   const named = member.answers?.last.leader
   const other = leader === undefined || named === leader.id ? undefined : named
+  const isFollower = member.isVoter && leader !== undefined && member.id !== leader.id
+  const failsReads =
+    isFollower &&
+    member.answers?.last.isConfirmed === false &&
+    members.filter(({ answers, isVoter }) => isVoter && answers?.last.isConfirmed === true).length >= quorumOf(members)
   return {
     member: member.name,
     canLead: member.isVoter,
     state: member.state,
     follows: members.find(({ id }) => id === other)?.name ?? other,
+    ...(failsReads && { failsReads }),
     ...(differsIn.length > 0 && { differsIn })
   }
 }

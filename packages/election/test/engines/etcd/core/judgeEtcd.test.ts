@@ -49,6 +49,19 @@ describe.for(["etcd-3.4", "etcd-3.7"])("on recorded answers of %s", (version) =>
     )
   })
 
+  it.for<[string, Changes<EtcdState>, ReadonlyArray<string>]>([
+    ["a follower while a majority serves reads", { n2: unconfirmed }, ["n2"]],
+    ["no follower if only a minority serves reads", { n2: unconfirmed, n3: unconfirmed }, []],
+    ["no leader", { n1: unconfirmed }, []],
+    ["a follower that knows no leader", { n2: merged({ isConfirmed: false, leader: undefined }) }, ["n2"]]
+  ])("marks the failed reads of %s", ([, changes, expected]) => {
+    const failing = read(changes).groups[0]?.copies.filter(({ failsReads }) => failsReads === true)
+    assert.deepStrictEqual(
+      failing?.map(({ member }) => member),
+      expected
+    )
+  })
+
   const withQuota = (bytes: number) => (state: EtcdState) =>
     withN3({ isVoter: false })(withMetrics({ quotaBytes: bytes })(state))
 

@@ -26,6 +26,7 @@ export const watchSymptoms = Effect.fnUntraced(function* (
   listed: () => Listed
 ) {
   const leaderless = new Map<string, Leaderless>()
+  const stalled = new Set<string>()
   const probes = yield* FiberMap.make<string>()
   const disk = yield* followDisk(host)
   const probe = Effect.fnUntraced(function* (replica: Named, known: Leaderless) {
@@ -51,9 +52,14 @@ export const watchSymptoms = Effect.fnUntraced(function* (
   })
   return {
     disk,
-    areAbsent: () => leaderless.size === 0 && !disk().isHung,
+    areAbsent: () => leaderless.size === 0 && stalled.size === 0 && !disk().isHung,
     /** Follows a replica until it has a leader. */
     watch,
+    /** Takes the verdict of `health/watchStalls.ts`. */
+    noteStall: (replica: Named, isStalled: boolean): void => {
+      if (isStalled) stalled.add(keyOf(replica))
+      else stalled.delete(keyOf(replica))
+    },
     /** Asks it now. */
     askForLeader: Effect.fnUntraced(function* (replica: Named) {
       const said = yield* askForLeader(engine, replica)
@@ -62,9 +68,11 @@ export const watchSymptoms = Effect.fnUntraced(function* (
     }),
     of: (replica: Listed[number]): Pick<Observation, "hang" | "isIsolated"> => {
       const { hungUntil, said } = leaderless.get(keyOf(replica)) ?? {}
+      const isLeaderless =
+        said !== undefined && said.last - said.first >= isolationMillis(replica.electionTimeoutMillis)
       return {
         hang: disk().isHung ? "disk" : hungUntil === undefined ? undefined : "process",
-        isIsolated: said !== undefined && said.last - said.first >= isolationMillis(replica.electionTimeoutMillis)
+        isIsolated: isLeaderless || stalled.has(keyOf(replica))
       }
     }
   }

@@ -33,6 +33,11 @@ const remedies: ReadonlyArray<readonly [RegExp, (commands: Commands, finding: Fi
     /\.(notStarted|learner|reaped)$/,
     ({ why }) => `the agents add and promote replicas themselves; ${why} says what they are waiting for`
   ],
+  [
+    /^etcd\.stalled$/,
+    (_, { remedy }) =>
+      `${remedy}; if that shows nothing, or if its machine's address has changed, restart the replica with coterie restart NODE`
+  ],
   [/\.(clusterIdMismatch|noVote|idChanged|walLost)$/, ({ discard }) => `rebuild the replica with ${discard}`],
   [
     /\.(alone|split|notMember|duplicateId)$/,

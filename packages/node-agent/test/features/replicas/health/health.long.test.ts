@@ -202,6 +202,26 @@ it.effect("without a quorum, only a profile with requireLeader closes the port, 
   }).pipe(quickly)
 )
 
+it.effect("a follower whose reads have failed for 30 s is isolated, and closes its port only with requireLeader", () =>
+  Effect.gen(function* () {
+    const { on, open, request, run, says } = yield* platform
+    const [, strict, lenient] = (yield* request("/v1/groups/acme/endpoints")).endpoints.map(({ node }) => node)
+    on(strict).requireLeader = true
+    // A shorter failure does not count towards a later one.
+    for (const [failsReads, seconds] of [[true, 12], [false, 3], [true, 25]]) {
+      on(strict).failsReads = on(lenient).failsReads = failsReads
+      yield* Effect.sleep(`${seconds} seconds`)
+      assert.strictEqual(open(), "n1 n2 n3")
+    }
+    assert.notInclude(yield* run("group show acme"), "isolated")
+    yield* says("group show acme", new RegExp(`${lenient}\\S+ is isolated: its reads hang.*coterie restart`))
+    yield* soon(() => !open().includes(strict))
+    assert.strictEqual(open(), three.filter((node) => node !== strict).join(" "))
+    on(strict).failsReads = false
+    yield* soon(() => open() === "n1 n2 n3")
+  }).pipe(quickly)
+)
+
 it.effect("a backup that is dated in the future is listed last", () =>
   Effect.gen(function* () {
     const { backups, request } = yield* platform

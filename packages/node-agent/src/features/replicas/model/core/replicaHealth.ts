@@ -13,7 +13,7 @@ export interface Observation {
   /** Absent in the report of an earlier release. */
   readonly isIsolated?: boolean | undefined
   /** Absent if it has not responded to its agent. */
-  readonly view?: object | undefined
+  readonly view?: { readonly leader?: string | undefined } | undefined
   readonly exits?: { readonly count: number; readonly last?: string | undefined } | undefined
 }
 
@@ -21,6 +21,9 @@ export interface Observation {
 const exitsMax = 3
 
 const hangs = { disk: "its disk hangs", process: "it does not respond" }
+
+/** Why a replica that knows its leader is isolated. */
+const stall = "its reads hang; if its disk and network work, run coterie restart NODE"
 
 /** The first rule that applies counts. */
 export const replicaHealth = (
@@ -30,7 +33,7 @@ export const replicaHealth = (
   if (damage !== undefined) return { state: "damaged", reason: damage.reason }
   if (!isRunning) return { state: "down", reason: problem }
   if (hang !== undefined) return { state: "hung", reason: hangs[hang] }
-  if (isIsolated === true) return { state: "isolated", reason: "it has no leader" }
+  if (isIsolated === true) return { state: "isolated", reason: view?.leader === undefined ? "it has no leader" : stall }
   if (view === undefined || isIsolated === undefined) return { state: "unknown" }
   if (exits === undefined || exits.count < exitsMax) return { state: "healthy" }
   const last = exits.last === undefined ? "" : `, last with ${exits.last}`
@@ -42,6 +45,9 @@ export const healthOf = (replica: Named & Observation, marks: Marks | undefined)
 
 /** An election ends sooner. */
 export const isolationMillis = (electionTimeoutMillis = 0): number => Math.max(10_000, 3 * electionTimeoutMillis)
+
+/** A follower that is catching up fails its reads for a while too. */
+export const stallMillis = 30_000
 
 /** Whether the replica may be backed up, or take over as leader. An unknown one must pass the step's own checks. */
 export const isUsable = ({ state }: ReplicaHealth): boolean =>
