@@ -16,12 +16,13 @@ export {
   type Gate,
   missingFor,
   requireCapability,
+  requireCommands,
   requireEngine,
   requirePsycopg,
   requireVersions,
   type VersionGate
 } from "./requireEngine.ts"
-export { selfSigned, selfSignedFor } from "./selfSigned.ts"
+export { hasOpenssl, selfSigned, selfSignedFor } from "./selfSigned.ts"
 export { withoutStalls } from "./withoutStalls.ts"
 export { withVirtualTime } from "./withVirtualTime.ts"
 export {

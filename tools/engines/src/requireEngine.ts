@@ -64,6 +64,12 @@ export const requirePsycopg = (suite: string): VersionGate => {
   }
 }
 
+/** Whether these programs are installed; like `requireEngine`. */
+export const requireCommands = (names: ReadonlyArray<string>, suite: string): Gate => {
+  const missing = names.filter((name) => locateCommand(name) === undefined)
+  return gate(missing.length === 0 ? undefined : `PROGRAM MISSING: ${missing.join(", ")}`, suite)
+}
+
 /** Whether the machine can do something; like `requireEngine`. */
 export const requireCapability = (capability: Capability, suite: string): Gate => {
   const missing = missingFor(capability)

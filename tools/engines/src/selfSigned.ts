@@ -5,6 +5,11 @@ import { join } from "node:path"
 
 import { Effect } from "effect"
 
+import { locateCommand } from "./locate.ts"
+
+/** For `skipIf` in a quick test that runs `openssl`. CI accepts no skip without a reason, so it is required there. */
+export const hasOpenssl = locateCommand("openssl") !== undefined
+
 const request = ["req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes"]
 
 /**

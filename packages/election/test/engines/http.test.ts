@@ -7,7 +7,7 @@ import { createServer as createTlsServer } from "node:https"
 import net, { type AddressInfo, connect, createServer as createTcpServer, type Server, type Socket } from "node:net"
 import { setImmediate } from "node:timers/promises"
 
-import { selfSigned } from "@coterie/tools-engines"
+import { hasOpenssl, selfSigned } from "@coterie/tools-engines"
 import { afterEach, assert, beforeEach, describe, it, vi } from "@effect/vitest"
 import { Context, Deferred, Duration, Effect, Fiber, Layer, Redacted } from "effect"
 
@@ -208,7 +208,7 @@ const startProxy = Effect.fnUntraced(function* (port: number, status: number) {
   return seen
 })
 
-describe("every field of tls", () => {
+describe.skipIf(!hasOpenssl)("every field of tls", () => {
   for (const isProxied of [false, true]) {
     it.live(`works ${isProxied ? "through a proxy's tunnel" : "directly"}`, () =>
       Effect.gen(function* () {

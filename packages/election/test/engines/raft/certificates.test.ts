@@ -1,7 +1,7 @@
 import type { AddressInfo } from "node:net"
 import { createServer } from "node:tls"
 
-import { selfSigned } from "@coterie/tools-engines"
+import { hasOpenssl, selfSigned } from "@coterie/tools-engines"
 import { assert, it } from "@effect/vitest"
 import { Clock, Duration, Effect } from "effect"
 import { TestClock } from "effect/testing"
@@ -11,7 +11,7 @@ import { readChains, readPeerChain } from "../../../src/engines/raft/certificate
 import { certificateRules } from "../../../src/engines/raft/core/rules/certificates.ts"
 import { peerCertificateRules } from "../../../src/engines/raft/core/rules/peerCertificates.ts"
 
-it.effect(
+it.effect.skipIf(!hasOpenssl)(
   "a member's certificate is fine when new, a problem in its last hour, refused under another CA, and read at a peer port under any",
   () =>
     Effect.gen(function* () {

@@ -6,7 +6,7 @@ import { createServer as createTlsServer } from "node:https"
 import { join } from "node:path"
 
 import { monotonicMillis } from "@coterie/membership"
-import { selfSigned } from "@coterie/tools-engines"
+import { hasOpenssl, selfSigned } from "@coterie/tools-engines"
 import { assert, it } from "@effect/vitest"
 import { Context, Duration, Effect, Fiber, Layer } from "effect"
 import { TestClock } from "effect/testing"
@@ -89,27 +89,29 @@ it.live("another kind of server is not taken for an API server without the Lease
   })
 )
 
-it.live("the pod's own API server is never asked through a proxy, though its address may be a public one", () =>
-  Effect.gen(function* () {
-    // No real resolver is asked: the name is unknown at first, so that it counts as public, and then leads to loopback.
-    const { lookup } = dns
-    const lookups = vi.spyOn(dns, "lookup").mockImplementation((_, ...rest) => lookup("127.0.0.1", ...rest))
-    const { certificate: cert, files, key } = yield* selfSigned
-    const reached: Array<string> = []
-    const server = createTlsServer({ cert, key }).on("connection", () => reached.push("server"))
-    const proxy = createServer().on("connect", (_, socket) => {
-      reached.push("proxy")
-      socket.end("HTTP/1.1 502 Bad Gateway\r\n\r\n")
+it.live.skipIf(!hasOpenssl)(
+  "the pod's own API server is never asked through a proxy, though its address may be a public one",
+  () =>
+    Effect.gen(function* () {
+      // No real resolver is asked: the name is unknown at first, so that it counts as public, and then leads to loopback.
+      const { lookup } = dns
+      const lookups = vi.spyOn(dns, "lookup").mockImplementation((_, ...rest) => lookup("127.0.0.1", ...rest))
+      const { certificate: cert, files, key } = yield* selfSigned
+      const reached: Array<string> = []
+      const server = createTlsServer({ cert, key }).on("connection", () => reached.push("server"))
+      const proxy = createServer().on("connect", (_, socket) => {
+        reached.push("proxy")
+        socket.end("HTTP/1.1 502 Bad Gateway\r\n\r\n")
+      })
+      const proxyUrl = `http://127.0.0.1:${yield* portOf(proxy)}`
+      for (const name of ["https_proxy", "HTTPS_PROXY"]) vi.stubEnv(name, proxyUrl)
+      vi.stubEnv("KUBERNETES_SERVICE_HOST", "api.example")
+      vi.stubEnv("KUBERNETES_SERVICE_PORT", String(yield* portOf(server)))
+      const tokenFile = join(yield* temporaryFolder, "token")
+      writeFileSync(tokenFile, "token")
+      lookups.mockImplementationOnce((_, __, answer) => answer(new Error("ENOTFOUND")))
+      const store = yield* open({ tokenFile, caFile: files.certificate })
+      yield* Effect.repeat(Effect.flip(store.read("jobs")), { until: () => reached.length > 0, times: 1 })
+      assert.deepStrictEqual(reached, ["server"])
     })
-    const proxyUrl = `http://127.0.0.1:${yield* portOf(proxy)}`
-    for (const name of ["https_proxy", "HTTPS_PROXY"]) vi.stubEnv(name, proxyUrl)
-    vi.stubEnv("KUBERNETES_SERVICE_HOST", "api.example")
-    vi.stubEnv("KUBERNETES_SERVICE_PORT", String(yield* portOf(server)))
-    const tokenFile = join(yield* temporaryFolder, "token")
-    writeFileSync(tokenFile, "token")
-    lookups.mockImplementationOnce((_, __, answer) => answer(new Error("ENOTFOUND")))
-    const store = yield* open({ tokenFile, caFile: files.certificate })
-    yield* Effect.repeat(Effect.flip(store.read("jobs")), { until: () => reached.length > 0, times: 1 })
-    assert.deepStrictEqual(reached, ["server"])
-  })
 )
