@@ -295,6 +295,15 @@ const trySql = (node: string, program: string): void => {
 const parseFiles = `for (const file of process.argv.slice(1))
   new vm.SourceTextModule(fs.readFileSync(file, "utf8"), { identifier: file })`
 
+/** Node's own undici takes 100 ms to load, and one import of all of `node:http` is enough to load it. */
+const tryLead = (bin: string, folder: string): void => {
+  const list = 'data:text/javascript,process.on("exit", () => console.log(process.moduleLoadList.join()))'
+  const command = ["lead", "--store", "sqlite:lease.db", "--name", "job", "--", "true"]
+  const { stdout } = run(process.execPath, ["--import", list, bin, ...command], folder)
+  if (!stdout.includes("NativeModule fs") || stdout.includes("deps/undici"))
+    throw new Error(`coterie lead has loaded: ${stdout}`)
+}
+
 const tryProgram = async (file: string, { supported, unsupported }: Tools): Promise<void> => {
   const folder = installInto(join(home, "program"), { coterie: `file:${file}` })
   const bin = join(folder, "node_modules/coterie/packages/node-agent/dist/bin.js")
@@ -302,6 +311,7 @@ const tryProgram = async (file: string, { supported, unsupported }: Tools): Prom
   console.log(`npx coterie dev --once: ${/Writes through .*/.exec(demo.stdout)?.[0] ?? demo.stdout}`)
   await withDaemon([bin], {}, (_, endpoint) => tryPage(endpoint))
   console.log("coterie agent: serves /ui")
+  tryLead(bin, folder)
   run(supported, [bin, "--version"], folder)
   trySql(supported, bin)
   console.log(`coterie sql: PostgreSQL answers on Node ${oldestNode}`)

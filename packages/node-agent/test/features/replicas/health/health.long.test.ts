@@ -208,7 +208,11 @@ it.effect("a follower whose reads have failed for 30 s is isolated, and closes i
     const [, strict, lenient] = (yield* request("/v1/groups/acme/endpoints")).endpoints.map(({ node }) => node)
     on(strict).requireLeader = true
     // A shorter failure does not count towards a later one.
-    for (const [failsReads, seconds] of [[true, 12], [false, 3], [true, 25]]) {
+    for (const [failsReads, seconds] of [
+      [true, 12],
+      [false, 3],
+      [true, 25]
+    ]) {
       on(strict).failsReads = on(lenient).failsReads = failsReads
       yield* Effect.sleep(`${seconds} seconds`)
       assert.strictEqual(open(), "n1 n2 n3")
