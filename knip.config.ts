@@ -11,8 +11,8 @@ export default {
   ignoreExportsUsedInFile: { interface: true, type: true },
   workspaces: {
     ".": {
-      entry: ["*.config.ts", "examples/*.ts", "examples/kv/{node,agent,kv.test}.ts"],
-      project: ["*.ts", "examples/*.ts", "examples/kv/*.ts"],
+      entry: ["*.config.ts", "examples/*.ts", "examples/kv/{node,agent,kv.test}.ts", "examples/bank/{main,agent}.ts"],
+      project: ["*.ts", "examples/*.ts", "examples/{kv,bank}/*.ts"],
       ignoreDependencies: ["@effect/language-service", "@effect/platform-node", "etcd3", "socket.io"],
       ignoreBinaries: ["etcd", "openssl"]
     },
