@@ -23,7 +23,8 @@ const route = <E extends { readonly _tag: string }, R>(
     Effect.flatMap(HttpRouter.params, ({ id = "" }) => handle(id)).pipe(
       Effect.match({
         onSuccess: (reply) => HttpServerResponse.text(`${JSON.stringify(reply ?? "done")}\n`),
-        onFailure: (error) => HttpServerResponse.text(`${error._tag}\n`, { status: statuses[error._tag] ?? 400 })
+        onFailure: (error) =>
+          HttpServerResponse.text(`${error._tag}\n`, { status: statuses[error._tag] ?? 400 })
       })
     )
   )

@@ -38,7 +38,12 @@ const open = Effect.fn(function* (url: string) {
       one(
         `INSERT INTO entries SELECT $1, $2, $3, $4 FROM fences WHERE shard = $5 AND token = $6 FOR SHARE
          RETURNING 1`,
-        account, version, id, amount, shard, token
+        account,
+        version,
+        id,
+        amount,
+        shard,
+        token
       ),
     begin: (id, transfer) =>
       one<{ transfer: Transfer }>(

@@ -47,7 +47,9 @@ const account = Effect.fn(function* (account: string) {
     Balance: () => Effect.sync(() => balance),
     Deposit: ({ amount, id }) => Effect.asVoid(book(id, amount)),
     Withdraw: ({ amount, id }) =>
-      Effect.flatMap(book(id, -amount), (isBooked) => (isBooked ? Effect.void : Effect.fail(new Insufficient())))
+      Effect.flatMap(book(id, -amount), (isBooked) =>
+        isBooked ? Effect.void : Effect.fail(new Insufficient())
+      )
   })
 })
 

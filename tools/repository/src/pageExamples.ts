@@ -1,4 +1,7 @@
 /** The programs that the pages show: every `ts` block of a README and of `docs/`, ready to be copied and run. */
+import { execFile } from "node:child_process"
+import { promisify } from "node:util"
+
 import { read, repositoryFiles } from "./Sources.ts"
 
 /** A program as a page shows it. */
@@ -32,3 +35,27 @@ export const editorExamples = (): ReadonlyArray<PageExample> =>
         source: lines.replaceAll(/^ +\* {0,3}/gm, "")
       }))
     )
+
+/** Runs a page's program, and returns what it printed. One that launches a layer is stopped at its first output. */
+export const runExample = async (
+  { source }: PageExample,
+  [command = "", ...args]: ReadonlyArray<string>,
+  cwd: string
+): Promise<string> => {
+  const running = promisify(execFile)(command, args, { cwd, timeout: 170_000 })
+  const { child } = running
+  // A program that reads what a person types ends with that.
+  child.stdin?.end()
+  let firstOutput: string | undefined
+  if (source.includes("Layer.launch"))
+    child.stdout?.once("data", (text: string) => {
+      firstOutput = text
+      child.kill("SIGKILL")
+    })
+  try {
+    return (await running).stdout
+  } catch (error) {
+    if (firstOutput === undefined) throw error
+    return firstOutput
+  }
+}

@@ -16,7 +16,7 @@
  * An argument runs only one of the parts `pack`, `alone` and `together`. Packing rewrites the bundle, but the other two
  * can run at once.
  */
-import { execFile, spawnSync } from "node:child_process"
+import { spawnSync } from "node:child_process"
 import {
   copyFileSync,
   cpSync,
@@ -31,12 +31,11 @@ import {
 } from "node:fs"
 import { tmpdir } from "node:os"
 import { dirname, join } from "node:path"
-import { promisify } from "node:util"
 
 import { checkDeclarations } from "./checkDeclarations.ts"
 import { checkPacked } from "./checkPacked.ts"
 import { installWithPnpm, pnpmVersion } from "./installWithPnpm.ts"
-import { editorExamples, examplesOf, pages } from "./pageExamples.ts"
+import { editorExamples, examplesOf, type PageExample, pages, runExample } from "./pageExamples.ts"
 import { packageFolders as names } from "./release/Packages.ts"
 import { read, root } from "./Sources.ts"
 import { tryApplications } from "./tryApplications.ts"
@@ -178,17 +177,12 @@ const installTools = () => {
  * Runs the programs four at a time, because they mostly wait. Each has a folder of its own, for the files that it
  * writes.
  */
-const runPages = async (node: string, programs: ReadonlyArray<string>, pageNames: ReadonlyArray<string>) => {
-  const waiting = programs.entries()
+const runPages = async (node: string, programs: ReadonlyArray<string>, examples: ReadonlyArray<PageExample>) => {
+  const waiting = examples.entries()
   const work = async () => {
-    for (const [index, program] of waiting) {
-      const running = promisify(execFile)(node, [program], {
-        cwd: mkdtempSync(join(home, "page-")),
-        timeout: 180_000
-      })
-      // A program that reads what a person types ends with that.
-      running.child.stdin?.end()
-      if ((await running).stdout === "") throw new Error(`${pageNames[index]} printed nothing on ${node}`)
+    for (const [index, example] of waiting) {
+      const printed = await runExample(example, [node, programs[index] ?? ""], mkdtempSync(join(home, "page-")))
+      if (printed === "") throw new Error(`${example.name} printed nothing on ${node}`)
     }
   }
   await Promise.all(Array.from({ length: 4 }, work))
@@ -239,11 +233,7 @@ const tryTogether = async (files: ReadonlyMap<string, string>, tools: Tools): Pr
      makeAgent(builtInFeatures).main()`,
     ...[...shown, ...editorExamples()].map(({ source }) => source)
   ])
-  await runPages(
-    supported,
-    programs.slice(0, shown.length),
-    shown.map(({ name }) => name)
-  )
+  await runPages(supported, programs, shown)
   console.log(`all packages: the ${programs.length} programs on the pages compile, and run on Node ${oldestNode}`)
   await tryKv(supported, compileProject(folder, "examples/kv"))
   const strict = installWithPnpm(

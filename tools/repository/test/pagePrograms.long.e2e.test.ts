@@ -2,17 +2,13 @@
  * Runs the pages' programs from the sources, for a quick check of a page. CI leaves this file out: `packages:try`
  * compiles and runs them all.
  */
-import { execFile } from "node:child_process"
 import { mkdirSync, rmSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
-import { promisify } from "node:util"
 
 import { afterAll, assert, beforeAll, describe, it } from "vitest"
 
-import { examplesOf, pages } from "../src/pageExamples.ts"
+import { examplesOf, pages, runExample } from "../src/pageExamples.ts"
 import { root } from "../src/Sources.ts"
-
-const run = promisify(execFile)
 
 /**
  * Inside the checkout, so that the packages are found by their names; each program has a folder of its own for the
@@ -33,14 +29,12 @@ describe("the pages' programs", () => {
   })
   afterAll(() => rmSync(folder, { recursive: true, force: true }))
 
-  it.concurrent.each(examples)("$name runs and prints what it shows", { timeout: 180_000 }, async ({ home }) => {
-    const running = run(process.execPath, ["--conditions=@coterie/source", "program.ts"], {
-      cwd: home,
-      timeout: 170_000
-    })
-    // A program that reads what a person types ends with that.
-    running.child.stdin?.end()
-    const { stdout } = await running
+  it.concurrent.each(examples)("$name runs and prints what it shows", { timeout: 180_000 }, async (example) => {
+    const stdout = await runExample(
+      example,
+      [process.execPath, "--conditions=@coterie/source", "program.ts"],
+      example.home
+    )
     assert.notStrictEqual(stdout.trim(), "")
   })
 })

@@ -41,7 +41,7 @@ const ask = (port: number, path: string, body?: object) =>
   )
 
 const isReady = (port: number) =>
-  fetch(`http://127.0.0.1:${port}/readyz`).then(
+  fetch(`http://127.0.0.1:${port}/health/ready`).then(
     ({ ok }) => ok,
     () => false
   )
@@ -130,8 +130,10 @@ describe.skipIf(!available)("the bank", () => {
             return below()
           })
         const tree =
-          "http.server PUT(transfers.Send(transfers.Send(accounts.Withdraw(accounts.Withdraw()) accounts.Deposit(accounts.Deposit()))))"
-        await expect.poll(() => treesOf().filter((one) => one.startsWith("http.server PUT(transfers")), patiently).toEqual(names.map(() => tree))
+          "PUT(transfers.Send(transfers.entity() transfers.Send(accounts.Withdraw(accounts.Withdraw()) accounts.Deposit(accounts.Deposit()))))"
+        await expect
+          .poll(() => treesOf().filter((one) => one.startsWith("PUT(transfers")), patiently)
+          .toEqual(names.map(() => tree))
 
         /** Sends transfers to one process for as long as the change takes, and returns the responses. */
         const during = async (port: number, change: () => Promise<unknown>) => {
@@ -153,7 +155,9 @@ describe.skipIf(!available)("the bank", () => {
         const interrupted = rounds++
         await Promise.all([sendRound(ports[0], interrupted), nodes[1].end("SIGKILL")])
         await expect.poll(() => sendRound(ports[2], interrupted), patiently).toEqual(allDone)
-        expect(await Promise.all(names.map((name) => ask(ports[0], `accounts/${name}`)))).toEqual(names.map(() => "100"))
+        expect(await Promise.all(names.map((name) => ask(ports[0], `accounts/${name}`)))).toEqual(
+          names.map(() => "100")
+        )
       }),
     300_000
   )

@@ -21,7 +21,9 @@ const unreliable = Effect.fnUntraced(function* (ledger, weather) {
         const isLost = weather.isBad && (yield* Random.next) < 0.03
         const fiber = atServer(Effect.delay(write(...args), yield* Random.nextBetween(0, isLost ? 3000 : 40)))
         if (isLost) return yield* Effect.die(new Error("the connection was lost"))
-        return yield* Effect.flatten(Effect.callback((resume) => void fiber.addObserver((exit) => resume(Effect.succeed(exit)))))
+        return yield* Effect.flatten(
+          Effect.callback((resume) => void fiber.addObserver((exit) => resume(Effect.succeed(exit))))
+        )
       })
   return { ...ledger, append: sent(ledger.append), begin: sent(ledger.begin), finish: sent(ledger.finish) }
 })
@@ -36,14 +38,21 @@ it.effect.each(Array.from({ length: seeds }, (_, index) => index + 1))(
       const weather = { isBad: false }
       const shared = Layer.succeed(Ledger, yield* unreliable(ledger, weather))
       const cluster = yield* TestCluster.make({ layer: () => Layer.provide(bank, shared), seed: yield* Random.nextInt })
-      for (const name of names) yield* cluster.run("a", Accounts.client(name, patiently).Deposit({ id: "start", amount: 100 }))
+      for (const name of names)
+        yield* cluster.run("a", Accounts.client(name, patiently).Deposit({ id: "start", amount: 100 }))
 
       const sent = []
       const send = Effect.gen(function* () {
         const isRepeat = sent.length > 0 && (yield* Random.next) < 0.2
         const transfer = isRepeat
           ? yield* pick(sent)
-          : { id: `t${sent.length}`, from: yield* pick(names), to: yield* pick(names), amount: yield* pick([5, 30, 90]), results: new Set() }
+          : {
+              id: `t${sent.length}`,
+              from: yield* pick(names),
+              to: yield* pick(names),
+              amount: yield* pick([5, 30, 90]),
+              results: new Set()
+            }
         if (!isRepeat) sent.push(transfer)
         const { amount, from, id, results, to } = transfer
         yield* Effect.match(Transfers.client(id, patiently).Send({ from, to, amount }), {
@@ -51,7 +60,10 @@ it.effect.each(Array.from({ length: seeds }, (_, index) => index + 1))(
           onFailure: ({ _tag }) => _tag === "Insufficient" && results.add("refused")
         })
       })
-      const load = Effect.repeat(Effect.forkScoped(send), { schedule: Schedule.spaced(300), while: () => weather.isBad })
+      const load = Effect.repeat(Effect.forkScoped(send), {
+        schedule: Schedule.spaced(300),
+        while: () => weather.isBad
+      })
       const startLoad = (node) => cluster.run(node, Effect.forkScoped(load))
 
       weather.isBad = true
@@ -60,7 +72,11 @@ it.effect.each(Array.from({ length: seeds }, (_, index) => index + 1))(
         yield* cluster.advance(yield* Random.nextBetween(3000, 9000))
         const victims = fault === "deploy" ? nodes : [yield* pick(nodes)]
         for (const node of victims) {
-          yield* fault === "partition" ? cluster.partition([node]) : fault === "crash" ? cluster.crash(node) : cluster.stop(node)
+          yield* fault === "partition"
+            ? cluster.partition([node])
+            : fault === "crash"
+              ? cluster.crash(node)
+              : cluster.stop(node)
           if (fault !== "deploy") yield* cluster.advance(yield* Random.nextBetween(500, 15_000))
           yield* fault === "partition" ? cluster.heal : Effect.andThen(cluster.start(node), startLoad(node))
         }
@@ -74,7 +90,10 @@ it.effect.each(Array.from({ length: seeds }, (_, index) => index + 1))(
       const balances = accounts.map((entries) =>
         entries.reduce((balance, { amount }) => (assert.isAtLeast(balance + amount, 0), balance + amount), 0)
       )
-      assert.strictEqual(balances.reduce((sum, balance) => sum + balance), 100 * names.length)
+      assert.strictEqual(
+        balances.reduce((sum, balance) => sum + balance),
+        100 * names.length
+      )
       assert.strictEqual(booked.size, accounts.flat().length - names.length + 1, "an id was booked twice")
       for (const { amount, id, results } of sent) {
         if (results.has("done")) assert.strictEqual(booked.get(`in:${id}`), amount, id)
@@ -85,7 +104,10 @@ it.effect.each(Array.from({ length: seeds }, (_, index) => index + 1))(
       for (const [index, name] of names.entries()) {
         const account = Accounts.client(name, patiently)
         yield* cluster.run("a", Effect.retry(account.Deposit({ id: "end", amount: 1 }), { times: 1 }))
-        assert.deepStrictEqual(yield* Effect.exit(cluster.run("a", account.Balance())), Exit.succeed(balances[index] + 1))
+        assert.deepStrictEqual(
+          yield* Effect.exit(cluster.run("a", account.Balance())),
+          Exit.succeed(balances[index] + 1)
+        )
       }
     }).pipe(Effect.scoped, Effect.provide([memoryLedger, Logger.layer([])])),
   300_000
