@@ -82,14 +82,14 @@ const tokenOf = async (program) => Number((await program.says(/leads with (\d+)/
 describe.skipIf(!hasEngines)("the packed packages", () => {
   const scope = Scope.makeUnsafe()
   const readmeExamples = packageFolders.flatMap((name) => examplesOf(`packages/${name}/README.md`))
-  let home, project, stores, election, agent, examples
+  let home, project, stores, election, entities, agent, examples
   const emptyFolder = () => mkdtempSync(join(project, "run-"))
 
   beforeAll(async () => {
     home = mkdtempSync(join(tmpdir(), "coterie-runtimes-"))
     project = await installPacked(home)
     const sources = [...examplesOf("README.md"), ...readmeExamples].map(({ source }) => source)
-    ;[election, agent, ...examples] = compile(project, sources)
+    ;[election, entities, agent, ...examples] = compile(project, sources)
     writeFileSync(join(project, "leader.js"), leader)
     writeFileSync(join(project, "rooms.js"), rooms)
     stores = await Effect.runPromise(Scope.provide(startStores, scope))
@@ -114,7 +114,11 @@ describe.skipIf(!hasEngines)("the packed packages", () => {
       }
 
       it("run the README's election", async () => {
-        assert.include(await start(runtime, [election], emptyFolder()).ends(), "I lead")
+        await start(runtime, [election], emptyFolder()).says(/I lead/)
+      })
+
+      it("run the README's entities", async () => {
+        assert.match(await start(runtime, [entities], emptyFolder()).ends(), /^5\s*$/m)
       })
 
       it("run the README's agent, and its command line", async () => {
