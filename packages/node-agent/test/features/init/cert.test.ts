@@ -4,6 +4,7 @@ import { globSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, wri
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 
+import { hasOpenssl } from "@coterie/tools-engines"
 import { assert, it, onTestFinished } from "@effect/vitest"
 
 import { newKey, signCa } from "../../../src/features/init/cert/x509.ts"
@@ -26,24 +27,27 @@ const workstation = () => {
   return { certificate: (name) => new X509Certificate(text(name)), folder, openssl, run, text, verify }
 }
 
-it("init --tls and join --tls write a whole directory for each machine, without the CA's key", async () => {
-  const { certificate, folder, run, text, verify } = workstation()
-  await run(`init --platform rqlite --tls --auth-file /etc/coterie/auth.json ${three}`)
-  await run("cert renew @/n1/node.pem @/n2/node.pem @/n3/node.pem --host platform.example")
-  await run("join n4 --like @/n2/coterie.yaml --host 10.0.0.4 --tls")
-  verify("-purpose sslserver -verify_ip fd00::3 n3/node.pem")
-  verify("-purpose sslserver -verify_ip 10.0.0.4 -verify_hostname platform.example n4/node.pem")
-  verify("-purpose sslclient client.pem n1/node.pem")
-  assert.throws(() => verify("-purpose sslserver client.pem"))
-  assert.isUndefined(certificate("n4/node.pem").checkHost("db2.example"))
-  assert.deepStrictEqual(readdirSync(`${folder}/n4`), readdirSync(`${folder}/n1`))
-  assert.notInclude(readdirSync(`${folder}/n1`), "ca.key")
-  assert.strictEqual(text("n4/auth.json"), text("n1/auth.json"))
-  const secrets = globSync(`${folder}/**/{*.key,*.keys,*.password,*.token,auth.json}`)
-  assert.deepStrictEqual(new Set(secrets.map((file) => statSync(file).mode & 0o777)), new Set([0o600]))
-  const unit = join(import.meta.dirname, "../../../../../deploy/systemd/coterie.service")
-  assert.strictEqual(text("n4/coterie.service"), readFileSync(unit, "utf8"))
-})
+it.skipIf(!hasOpenssl)(
+  "init --tls and join --tls write a whole directory for each machine, without the CA's key",
+  async () => {
+    const { certificate, folder, run, text, verify } = workstation()
+    await run(`init --platform rqlite --tls --auth-file /etc/coterie/auth.json ${three}`)
+    await run("cert renew @/n1/node.pem @/n2/node.pem @/n3/node.pem --host platform.example")
+    await run("join n4 --like @/n2/coterie.yaml --host 10.0.0.4 --tls")
+    verify("-purpose sslserver -verify_ip fd00::3 n3/node.pem")
+    verify("-purpose sslserver -verify_ip 10.0.0.4 -verify_hostname platform.example n4/node.pem")
+    verify("-purpose sslclient client.pem n1/node.pem")
+    assert.throws(() => verify("-purpose sslserver client.pem"))
+    assert.isUndefined(certificate("n4/node.pem").checkHost("db2.example"))
+    assert.deepStrictEqual(readdirSync(`${folder}/n4`), readdirSync(`${folder}/n1`))
+    assert.notInclude(readdirSync(`${folder}/n1`), "ca.key")
+    assert.strictEqual(text("n4/auth.json"), text("n1/auth.json"))
+    const secrets = globSync(`${folder}/**/{*.key,*.keys,*.password,*.token,auth.json}`)
+    assert.deepStrictEqual(new Set(secrets.map((file) => statSync(file).mode & 0o777)), new Set([0o600]))
+    const unit = join(import.meta.dirname, "../../../../../deploy/systemd/coterie.service")
+    assert.strictEqual(text("n4/coterie.service"), readFileSync(unit, "utf8"))
+  }
+)
 
 it("nodes on loopback addresses use their directories in place", async () => {
   const { folder, run, text } = workstation()
@@ -89,7 +93,7 @@ it("a CA that is not valid yet signs nothing", async () => {
   assert.strictEqual(text("a.pem"), before)
 })
 
-it.each(["rsa:2048", "ed25519", "ec -pkeyopt ec_paramgen_curve:P-384"])(
+it.skipIf(!hasOpenssl).each(["rsa:2048", "ed25519", "ec -pkeyopt ec_paramgen_curve:P-384"])(
   "an operator's own CA with %s renews a certificate, which keeps its subject and ends with the CA",
   async (algorithm) => {
     const { certificate, folder, openssl, run, text, verify } = workstation()
