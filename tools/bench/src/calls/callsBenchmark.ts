@@ -132,15 +132,18 @@ const slowerThanPromised = (rows: ReadonlyArray<CallsRow>): ReadonlyArray<string
     .map(({ least, ratio, what }) => `${what}: ${ratio.toFixed(2)} times the calls of plain HTTP, at least ${least}`)
 }
 
-/** A kind is a thin layer, so without schemas it keeps this share of the rate of `ShardCalls`. */
-const kindShareMin = 0.9
+/** Kinds and entities are thin layers, so each keeps a share of the rate of what it builds on. */
+const layerGoals = [
+  { layer: "Coterie, `ShardKind` without schemas", below: "Coterie, `ShardCalls`", least: 0.9 },
+  { layer: "Coterie, `ShardKind` with entities", below: "Coterie, `ShardKind` with schemas", least: 0.7 }
+] as const
 
 const kindTooSlow = (rows: ReadonlyArray<CallsRow>): ReadonlyArray<string> => {
   const rateOf = (name: SystemName) => rows.find(({ system }) => system === name)?.concurrent.perSecond ?? NaN
-  const share = rateOf("Coterie, `ShardKind` without schemas") / rateOf("Coterie, `ShardCalls`")
-  return share < kindShareMin
-    ? [`a kind makes ${share.toFixed(2)} times the calls of ShardCalls, at least ${kindShareMin}`]
-    : []
+  return layerGoals.flatMap(({ below, layer, least }) => {
+    const share = rateOf(layer) / rateOf(below)
+    return share < least ? [`${layer}: ${share.toFixed(2)} times the calls of ${below}, at least ${least}`] : []
+  })
 }
 
 const brokenByBurst = ({ ends, failed }: BurstReport): ReadonlyArray<string> => [

@@ -5,7 +5,8 @@ import { type ShardCallFailed, ShardKind } from "@coterie/rebalancer"
 import { ClusterShards } from "@coterie/rebalancer/-/src/shards/node/clusterShards.ts"
 import { asyncAdapter } from "@coterie/rebalancer/-/src/shards/promises/asyncAdapter.ts"
 import { promiseCalls } from "@coterie/rebalancer/-/src/shards/promises/promiseApi.ts"
-import { Context, Effect, Fiber, FiberSet, Layer, Schedule } from "effect"
+import { Context, Effect, Fiber, FiberSet, Layer, Schedule, Schema } from "effect"
+import { Rpc, RpcGroup } from "effect/rpc"
 
 import { type CallTree, fanOutAtOnce, kindCount, leafAt, type Scenario } from "./drawScenario.ts"
 
@@ -78,11 +79,41 @@ const withKinds: NodeLayer = (options) => {
     options.ownsShards ? own.layer({ run: (shard) => run(own, kind, shard) }) : own.layer()
   )
   const service = Effect.map(Effect.all(kinds), (all) =>
-    TreeService.of({
-      call: (tree) => all[tree.kind]?.call(tree.key, tree, patiently) ?? Effect.void,
-      ready: Effect.all(all.map(({ ready }) => ready)),
-      drain: Effect.forEach(all, ({ drain }) => drain, { concurrency: "unbounded" })
-    })
+    serviceOver(all, (tree) => all[tree.kind]?.call(tree.key, tree, patiently) ?? Effect.void)
+  )
+  return Layer.provide(Layer.effect(TreeService, service), ShardKind.merge(...layers))
+}
+
+const serviceOver = (all: ReadonlyArray<Omit<TreeService["Service"], "call">>, call: Call) =>
+  TreeService.of({
+    call,
+    ready: Effect.all(all.map(({ ready }) => ready)),
+    drain: Effect.forEach(all, ({ drain }) => drain, { concurrency: "unbounded" })
+  })
+
+const AnyTree = Schema.declare((value): value is CallTree => value !== undefined)
+const rpcs = RpcGroup.make(Rpc.make("Handle", { payload: AnyTree, success: Schema.Null }))
+
+const entityKinds = Array.from({ length: kindCount }, (_, index) =>
+  ShardKind.make({ name: `kind-${index}`, shards: shardsPerKind, rpcs })
+)
+
+/** A build takes a moment, and entities close within a run, so calls also wait for both. */
+const entityTimes = { build: "10 millis", idle: "2 seconds" } as const
+
+/** A key's calls always run one at a time here. */
+const withEntities: NodeLayer = (options) => {
+  const run = Effect.fnUntraced(function* (own: (typeof entityKinds)[number], kind: number, shard: number) {
+    const all = yield* Effect.all(entityKinds)
+    const call: Call = (tree) => all[tree.kind]?.client(tree.key).Handle(tree) ?? Effect.void
+    const handlers = own.of({ Handle: yield* startShard(options, call, { kind, shard }) })
+    yield* own.entities(() => Effect.as(Effect.sleep(entityTimes.build), handlers), { idle: entityTimes.idle })
+  })
+  const layers = entityKinds.map((own, kind) =>
+    options.ownsShards ? own.layer({ run: (shard) => run(own, kind, shard) }) : own.layer()
+  )
+  const service = Effect.map(Effect.all(entityKinds), (all) =>
+    serviceOver(all, (tree) => all[tree.kind]?.client(tree.key, patiently).Handle(tree) ?? Effect.void)
   )
   return Layer.provide(Layer.effect(TreeService, service), ShardKind.merge(...layers))
 }
@@ -128,4 +159,7 @@ const withPromises: NodeLayer = (options) => {
 const asFailure = (thrown: unknown) => thrown as ShardCallFailed
 
 /** A node's layer, by the API that it is written with. */
-export const services = { kinds: withKinds, runShards: withPromises } as const satisfies Record<string, NodeLayer>
+export const services = { kinds: withKinds, entities: withEntities, runShards: withPromises } as const satisfies Record<
+  string,
+  NodeLayer
+>

@@ -7,6 +7,7 @@ import { seedCount } from "../seedCount.ts"
 it.each([
   { api: "kinds", skewMillis: 0, runs: Math.max(3, seedCount(20)) },
   { api: "kinds", skewMillis: 10_000, runs: seedCount(10) },
+  { api: "entities", skewMillis: 0, runs: seedCount(10) },
   { api: "runShards", skewMillis: 0, runs: seedCount(4) }
 ])("no call of $api fails in an orderly move, with clocks $skewMillis ms apart", { timeout: 900_000 }, async (runs) => {
   const report = await callsReport({ ...runs, firstSeed: 1 })

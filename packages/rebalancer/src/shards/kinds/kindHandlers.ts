@@ -21,7 +21,11 @@ type HandlerError<M extends Messages> = M["error"] | ShardCallFailed | ShardRead
 
 /** What `run` uses to serve its shard. `Own` is what only the `run` of this kind has. */
 export interface KindHandlers<M extends Messages, Own = never> {
-  /** Handles the calls to this shard until the scope closes. The handler is interrupted when its caller gives up. */
+  /**
+   * Handles the calls to this shard until the scope closes. The handler is interrupted when its caller gives up. Its
+   * `Scope` is the shard's, so what it acquires stays until the shard leaves; use `Effect.scoped` to release it
+   * earlier.
+   */
   readonly answer: <R = never>(
     handler: (asked: ShardQuestion<M["request"]>) => Effect.Effect<M["reply"], HandlerError<M>, R>,
     options?: Pick<AnswerOptions, "oneAtATime">

@@ -5,7 +5,7 @@
  * schema. But an `Option` or a `Duration` is an instance of a class in that form too, and would not survive the copy.
  * `exactForm.ts` says how a value that contains one travels.
  */
-import { Result, Schema, SchemaAST } from "effect"
+import { Predicate, Result, Schema, SchemaAST, SchemaIssue } from "effect"
 
 import { Annotated } from "../calls/Annotated.ts"
 import { describeThrown } from "../calls/values.ts"
@@ -61,6 +61,9 @@ export const messageCodec = (type: MessageType<unknown> | undefined): MessageCod
 /** What a codec threw, in one line. A schema's message has the path of the wrong field in its second line. */
 export const describeMismatch = (thrown: unknown): string => {
   if (thrown instanceof CannotTravel) return thrown.message
+  // What a schema's `make` throws has the details in its cause.
+  if (Predicate.isError(thrown) && SchemaIssue.isIssue(thrown.cause) && !Schema.isSchemaError(thrown))
+    return describeMismatch(new Schema.SchemaError(thrown.cause))
   return describeThrown(Schema.isSchemaError(thrown) ? thrown.message.replaceAll(/\s*\n\s*/g, " ") : thrown)
 }
 

@@ -6,6 +6,7 @@ import type { Membership, PeerCalls } from "@coterie/membership"
 import { ShardCalls, ShardKind, Shards } from "@coterie/rebalancer"
 import { bootstrap, RunOptions } from "@coterie/rebalancer/-/src/shards/run/bootstrap.ts"
 import { Effect, Layer, Logger, ManagedRuntime } from "effect"
+import { RpcGroup } from "effect/rpc"
 
 import { type Answer, type CallSystem, handle, type Place, type Question } from "../CallSystem.ts"
 import { Deposit } from "./deposit.ts"
@@ -56,12 +57,12 @@ const Unchecked = ShardKind.make({
 })
 const Checked = ShardKind.make({ ...space, request: Deposit.payloadSchema, reply: Deposit.successSchema })
 
-const systemOfKind = (kind: typeof Unchecked) =>
+const systemOfKind = (kind: typeof Unchecked, call = kind.call) =>
   systemOf({
     owner: kind.layer({ run: () => kind.answer(handler) }),
     caller: kind.layer(),
     ready: kind.use(({ ready }) => ready),
-    call: kind.call
+    call
   })
 
 /** A `ShardKind` that has only types. */
@@ -69,3 +70,19 @@ export const kindWithoutSchemas = systemOfKind(Unchecked)
 
 /** A `ShardKind` that checks requests and replies at both ends. */
 export const kindWithSchemas = systemOfKind(Checked)
+
+/** The same, with each call inside a span. Both processes then make a span for it, and neither exports it. */
+export const kindWithTraces = systemOfKind(Checked, (key, question) =>
+  Effect.withSpan(Checked.call(key, question), "request", { captureStackTrace: false })
+)
+
+const Accounts = ShardKind.make({ ...space, rpcs: RpcGroup.make(Deposit) })
+const account = () => Effect.succeed(Accounts.of({ Deposit: (question) => handler({ question }) }))
+
+/** A `ShardKind` with the same schemas as a method, and an entity for each account. */
+export const entities = systemOf({
+  owner: Accounts.layer({ run: () => Accounts.entities(account) }),
+  caller: Accounts.layer(),
+  ready: Accounts.use(({ ready }) => ready),
+  call: (key, question) => Accounts.client(key).Deposit(question)
+})
