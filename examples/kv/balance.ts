@@ -1,5 +1,5 @@
 /** Moves shards, on the leader. */
-import { campaign, LeaderLease } from "@coterie/election"
+import { LeaderLease, leaderTask } from "@coterie/election"
 import {
   DispatchFailed,
   layerKickOnMembershipChange,
@@ -34,4 +34,4 @@ const loop = layerKickOnMembershipChange.pipe(
 
 const sweep = Rebalancer.use((rebalancer) => rebalancer.run()).pipe(Effect.provide(loop))
 
-export const balance = Layer.effectDiscard(Effect.forkScoped(campaign(sweep)))
+export const balance = leaderTask(sweep)

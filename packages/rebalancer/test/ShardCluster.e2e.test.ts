@@ -1,43 +1,38 @@
-/** `ShardCluster.layer` in the test's own process, on real sockets and a real SQLite file. */
-import { mkdtempSync, rmSync } from "node:fs"
-import { tmpdir } from "node:os"
-import { join } from "node:path"
-
-import { Election } from "@coterie/election"
+/** `ShardCluster.layer` in the test's own process. */
+import { freePorts } from "@coterie/tools-engines"
 import { Effect, Layer, Logger, ManagedRuntime, Schema } from "effect"
 import { expect, it, onTestFinished } from "vitest"
 
 import { ShardKind } from "../src/index.ts"
 import { ShardCluster } from "../src/ShardCluster.ts"
+import { hostsHere } from "./support/hostsHere.ts"
 
-const kind = (name, shards = 4) => ShardKind.make({ name, shards, request: Schema.String, reply: Schema.String })
-const serving = (Kind, options = {}) =>
-  Kind.layer({ run: () => Kind.answer(() => Effect.succeed(Kind.name)), ...options })
-const Rooms = kind("rooms")
+it.for([
+  [{ name: "app" }, "ShardCluster: set store to a database"],
+  [{ store: "sqlite:app.db" }, "ShardCluster: name is missing"],
+  [{ name: "app", store: "postgres://db/app" }, "ShardCluster: host is needed"],
+  [{ name: "app", store: "sqlite:app.db", storeOutage: "1 second" }, "storeOutage must be longer than lease"]
+])("%j is a defect", async ([options, expected]) => {
+  const build = Effect.scoped(Layer.build(ShardCluster.layer(options)))
+  expect(await Effect.runPromise(Effect.catchDefect(build, ({ message }) => Effect.succeed(message)))).toContain(
+    expected
+  )
+})
 
-const clusterHere = () => {
-  const folder = mkdtempSync(join(tmpdir(), "coterie-"))
-  const started = []
-  onTestFinished(async () => {
-    await Promise.all(started.map((runtime) => runtime.dispose()))
-    rmSync(folder, { recursive: true })
-  })
-  const start = async (self, kinds, options = {}) => {
-    const cluster = ShardCluster.layer({ name: "app", store: `sqlite:${folder}/app.db`, self, lease: 1000, ...options })
-    const runtime = ManagedRuntime.make(kinds.pipe(Layer.provideMerge(cluster), Layer.provide(Logger.layer([]))))
-    started.push(runtime)
-    await runtime.runPromise(Effect.void)
-    return runtime
-  }
-  return { start }
-}
-
-it("shards get owners while a process without kinds leads", async () => {
-  const { start } = clusterHere()
-  const leader = await start("a", Layer.empty)
-  const leads = () => leader.runPromise(Election.use(({ isLeader }) => isLeader))
-  await expect.poll(leads, { timeout: 30_000 }).toBe(true)
-  const host = await start("b", serving(Rooms))
-  expect(await host.runPromise(Rooms.call("key", "", { timeout: 30_000 }))).toBe("rooms")
-  expect(await leads()).toBe(true)
+it("a kind shares the port for coterie shards with runShards", async () => {
+  const { folder, start } = hostsHere()
+  const [ops] = await freePorts(1)
+  const Users = ShardKind.make({ name: "users", shards: 2, request: Schema.Null, reply: Schema.Int })
+  const runtime = ManagedRuntime.make(
+    Users.layer({ run: () => Users.answer(() => Effect.succeed(7)) }).pipe(
+      Layer.provide(ShardCluster.layer({ name: "app", store: `sqlite:${folder}/app.db`, lease: 1000, ops })),
+      Layer.provide(Logger.layer([]))
+    )
+  )
+  onTestFinished(() => runtime.dispose())
+  await (await start("a", { ops })).ready()
+  expect(await runtime.runPromise(Users.call("key", null, { timeout: 30_000 }))).toBe(7)
+  const list = async (name) => (await fetch(`http://127.0.0.1:${ops}/v1/shards/${name}`)).json()
+  expect([(await list("users")).shards.length, (await list("rooms")).shards.length]).toEqual([2, 4])
+  expect((await list("jobs")).detail).toMatch(/there are (users, rooms|rooms, users)$/)
 })

@@ -3,6 +3,8 @@ import {
   FilePromiseStore,
   HeartbeatLeaseTransport,
   InMemoryGroups,
+  LeaderLease,
+  leaderTask,
   LeasedQuorumElection,
   LeaseElection,
   LeaseStore,
@@ -71,6 +73,33 @@ describe.concurrent.for(Object.entries(memberships))("under TestClock, with %s",
       }).pipe(Effect.scoped, Effect.provide(Logger.layer([])))
     )
 })
+
+for (const [name, nodes, election] of [
+  [
+    "voters",
+    voters,
+    () => Layer.provide(LeasedQuorumElection.layer(), [HeartbeatLeaseTransport.layer, PromiseStore.layerMemory])
+  ],
+  ["a store", ["a"], (self) => Layer.provide(LeaseElection.layer({ self, ttl: "4s" }), LeaseStore.layerMemory)]
+] as const)
+  it.effect(`shards over ${name} keep running while a leader's task makes each leader resign`, () =>
+    Effect.gen(function* () {
+      const membership = yield* memberships.heartbeats
+      const terms = new Set()
+      let starts = 0
+      const task = leaderTask(LeaderLease.use(({ term }) => Effect.die(terms.add(term))))
+      const run = () => Effect.sync(() => starts++)
+      for (const self of nodes) {
+        const shards = Shards.layer({ name: "rooms", shards: 6, ...(self === "a" && { run }) })
+        yield* buildFresh(
+          Layer.merge(shards, task).pipe(Layer.provide(election(self)), Layer.provide(membership(self)))
+        )
+      }
+      yield* Effect.repeat(TestClock.adjust("100 millis"), { times: 2400 })
+      assert.isAbove(terms.size, 3)
+      assert.strictEqual(starts, 6)
+    }).pipe(Effect.scoped, Effect.provide(Logger.layer([])))
+  )
 
 describe("a layer names a wrong or unknown option", () => {
   for (const [layer, expected] of [

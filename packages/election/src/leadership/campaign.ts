@@ -10,7 +10,7 @@ const failures = Metric.counter("election_leader_work_failures_total", {
 })
 
 /** Work that ran for this long was healthy: its failure does not count with earlier ones. */
-const healthyMillis = 60_000
+export const healthyMillis = 60_000
 
 /** One second, doubling up to a minute, with jitter so that nodes do not retry at the same time. */
 const backOffAfter = (failuresInARow: () => number) =>

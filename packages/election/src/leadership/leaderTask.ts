@@ -1,36 +1,47 @@
-/** A leader's task as a layer. Nobody waits for its result, so nothing that the task does may end the campaign. */
+/**
+ * A leader's task as a layer. Nobody waits for its result, so nothing that the task does may end the campaign.
+ *
+ * A failed task first restarts on the same leader. Shards may share the election, and if a bug made every leader resign
+ * at once, no coordinator would last long enough to place them.
+ */
+import { monotonicMillis } from "@coterie/membership"
 import { Cause, Effect, Fiber, Layer, type Scope } from "effect"
 
 import { Election } from "../Election.ts"
-import { campaign } from "./campaign.ts"
+import { campaign, healthyMillis } from "./campaign.ts"
 import type { LeaderLease } from "./LeaderLease.ts"
+
+/** With pauses of 1 s, 2 s, 4 s and so on, these take about a minute. */
+const restartsMax = 6
 
 /**
  * Makes a layer that runs the task whenever this node leads, and interrupts it when the term ends.
  *
  * The task gets a `LeaderLease`, a scope that lasts for the term, and the layer's other services. If it returns, it
- * runs again in this node's next term. If it fails, has a defect or interrupts itself, the node logs that and resigns,
- * and tries again after a pause that grows from 1 s to 1 min.
+ * runs again in this node's next term. If it fails, has a defect or interrupts itself, that is logged, and it restarts
+ * after a pause that doubles from 1 s. After seven failures in a row, the node resigns so that another can try.
  */
 export const leaderTask = <E, R>(
   task: Effect.Effect<unknown, E, R>
 ): Layer.Layer<never, never, Election | Exclude<Exclude<Exclude<R, Scope.Scope>, LeaderLease>, Scope.Scope>> => {
-  const forTerm = Effect.scoped(Effect.andThen(task, Effect.never)).pipe(
+  const untilFailure = Effect.scoped(Effect.andThen(task, Effect.never)).pipe(
     // In a fiber of its own, which it may interrupt.
     Effect.forkChild,
     Effect.flatMap(Fiber.join),
-    Effect.catchCause((cause) => Effect.failCause(asFailure(cause)))
+    Effect.sandbox,
+    Effect.flip
   )
+  const forTerm = Effect.gen(function* () {
+    for (let restarts = 0; ; restarts++) {
+      const startMillis = yield* monotonicMillis
+      const cause = yield* untilFailure
+      if ((yield* monotonicMillis) - startMillis >= healthyMillis) restarts = 0
+      // `campaign` tries again only after a failure, not after a defect.
+      if (restarts === restartsMax) return yield* Effect.fail(Cause.squash(cause))
+      yield* Effect.logError("the leader's task failed, and restarts after a pause", cause)
+      yield* Effect.sleep(1000 * 2 ** restarts)
+    }
+  })
   // A missing `Election` must fail the layer, and not only the fiber.
   return Layer.effectDiscard(Effect.andThen(Election, Effect.forkScoped(campaign(forTerm))))
 }
-
-/** `campaign` tries again only if the cause has nothing but failures. */
-const asFailure = (cause: Cause.Cause<unknown>): Cause.Cause<unknown> =>
-  Cause.hasInterruptsOnly(cause)
-    ? Cause.fail(new Error("the task interrupted itself"))
-    : Cause.fromReasons(
-        cause.reasons
-          .filter((reason) => !Cause.isInterruptReason(reason))
-          .map((reason) => (Cause.isDieReason(reason) ? Cause.makeFailReason(reason.defect) : reason))
-      )

@@ -127,19 +127,32 @@ describe("leaderTask", () => {
     )
   }
   for (const [name, ending] of Object.entries(endings))
-    it.effect(`resigns and tries again after a pause if the task ${name}`, () =>
+    it.effect(`restarts for a minute, then resigns and tries again, if the task ${name}`, () =>
       Effect.gen(function* () {
         const { election, resignations } = yield* electionOfA
         let starts = 0
         yield* Layer.build(
-          Layer.provide(leaderTask(Effect.suspend(() => (++starts < 3 ? ending : Effect.never))), election)
+          Layer.provide(leaderTask(Effect.suspend(() => (++starts < 8 ? ending : Effect.never))), election)
         )
         yield* pass(0.5)
         assert.strictEqual(starts, 1)
-        yield* pass(10)
-        assert.deepStrictEqual([starts, yield* resignations], [3, 2])
+        yield* pass(50)
+        assert.deepStrictEqual([starts, yield* resignations], [6, 0])
+        yield* pass(20)
+        assert.deepStrictEqual([starts, yield* resignations], [8, 1])
       })
     )
+
+  it.effect("keeps leading if the task fails only after healthy runs", () =>
+    Effect.gen(function* () {
+      const { election, resignations } = yield* electionOfA
+      let starts = 0
+      const task = Effect.suspend(() => (starts++, Effect.delay(Effect.die("bug"), "61 seconds")))
+      yield* Layer.build(Layer.provide(leaderTask(task), election))
+      yield* pass(550)
+      assert.deepStrictEqual([starts, yield* resignations], [9, 0])
+    })
+  )
 
   it.effect("runs a task that returns once in each term, with its services and a scope for the term", () =>
     Effect.gen(function* () {

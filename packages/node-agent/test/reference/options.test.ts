@@ -32,6 +32,7 @@ const listed = [
   ["`testShards`", "rebalancer/src/testShards.ts", "TestShardsOptions"],
   ["What `testShards` returns", "rebalancer/src/testShards.ts", "TestShards", "members"],
   ["`ShardKind.make`", "rebalancer/src/shards/kinds/Messages.ts", "ShardKindOptions"],
+  ["`ShardCluster`", "rebalancer/src/ShardCluster.ts", "ShardClusterOptions"],
   ["`Shards`", "rebalancer/src/shards/node/layerOptions.ts", "ShardsOptionsInput"],
 
   ["`openReads`", "locality/src/openReads.ts", "OpenReadsOptions"],

@@ -38,8 +38,8 @@ export class AgentElection extends Context.Service<
     readonly stateDisks?: StateDisks | undefined
     /**
      * Runs the task whenever this agent leads, until it returns or the scope closes. The task may require
-     * `LeaderLease`. After a defect, the agent resigns, and tries again after a pause that grows from 1 s to 1 min.
-     * Without an election, every agent runs the task, with no fencing token, and restarts it 1 s after a defect.
+     * `LeaderLease`. A defect is logged, and the task restarts after 1 s. Without an election, every agent runs it,
+     * with no fencing token.
      */
     whileLeading(task: Effect.Effect<void, never, LeaderLease>): Effect.Effect<void, never, Scope.Scope>
   }

@@ -1,7 +1,7 @@
 import { answerFollowers, campaign, Election, LeaderLease, makeClusterLeader } from "@coterie/election"
 import { Membership } from "@coterie/membership"
 import { keepRunning } from "@coterie/membership/keepRunning"
-import { Cause, Context, Duration, Effect, Layer, Stream } from "effect"
+import { Context, Duration, Effect, Layer, Stream } from "effect"
 
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { hasVote, noVoteNotice } from "../../config/voters.ts"
@@ -31,18 +31,16 @@ const endlessLease: LeaderLease["Service"] = {
   remaining: Effect.succeed(Duration.infinity)
 }
 
+/** The agent keeps leading, because a bug in one feature must not interrupt the others or the coordinator of shards. */
+const restartAfterDefect = keepRunning("leader", undefined, "1 second")
+
 const noElection: AgentElection["Service"] = {
   election: undefined,
   clusterLeader: undefined,
   leaderlessMillis: Effect.succeed(0),
   note: undefined,
   whileLeading: (task) =>
-    task.pipe(
-      Effect.provideService(LeaderLease, endlessLease),
-      keepRunning("leader", undefined, "1 second"),
-      Effect.forkScoped,
-      Effect.asVoid
-    )
+    task.pipe(Effect.provideService(LeaderLease, endlessLease), restartAfterDefect, Effect.forkScoped, Effect.asVoid)
 }
 
 const startElection = Effect.fnUntraced(function* (config: RuntimeConfig, strategy: ElectionStrategy) {
@@ -69,8 +67,7 @@ const startElection = Effect.fnUntraced(function* (config: RuntimeConfig, strate
         ? yield* watchStateDisks(config)
         : undefined,
     whileLeading: (task) =>
-      // `campaign` tries again only after a failure.
-      campaign(Effect.catchCause(task, (cause) => Effect.fail(Cause.squash(cause)))).pipe(
+      campaign(restartAfterDefect(task)).pipe(
         Effect.provideService(Election, election),
         Effect.forkScoped,
         Effect.asVoid

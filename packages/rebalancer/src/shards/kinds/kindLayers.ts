@@ -9,11 +9,10 @@
  * their calls end. In the last process, the running calls of all kinds end before any shard stops.
  */
 import { OptionInvalid } from "@coterie/membership/options"
-import { Context, Deferred, Effect, Latch, Layer, Option, type Scope } from "effect"
+import { Context, Deferred, Effect, Latch, Layer, type Scope } from "effect"
 
 import type { HandlerTotal, StopGroup } from "../host/runningHandlers.ts"
 import { deferredShards, type FullShards } from "../node/deferredShards.ts"
-import { KindSupervisor } from "../node/KindSupervisor.ts"
 
 /** Shards that have been built. */
 interface Started {
@@ -50,11 +49,9 @@ export const layerOfKinds = (kinds: ReadonlyArray<KindParts>): Layer.Layer<never
       const standIns = Context.mergeAll(
         ...planned.map(({ built, kind }) => kind.contextOf(deferredShards(kind, built)))
       )
-      const supervisor = Option.getOrUndefined(yield* Effect.serviceOption(KindSupervisor))
       const started = yield* Effect.forEach(planned, ({ built, kind }) =>
         Effect.map(kind.start, (own) => ({ ...own, built, kind }))
       ).pipe(
-        (start) => supervisor?.startTogether(start) ?? start,
         Effect.provideContext(standIns),
         Effect.onError((cause) => Effect.forEach(planned, ({ built }) => Deferred.failCause(built, cause)))
       )

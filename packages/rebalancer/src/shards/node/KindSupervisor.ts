@@ -19,9 +19,7 @@ export class KindSupervisor extends Context.Service<
   {
     /** The default of a kind's `interval`. */
     readonly interval: Duration.Duration
-    /** Keeps the process unready while the effect starts several kinds. */
-    startTogether<A, E, R>(start: Effect.Effect<A, E, R>): Effect.Effect<A, E, R>
-    /** Returns when the kind may join. Another number of shards than the store's is a defect. */
+    /** Returns when the kind may join, and counts it as unready from now on. A wrong number of shards is a defect. */
     admit(kind: Pick<ShardsOptions, "name" | "shards" | "previousShards">): Effect.Effect<
       {
         readonly joined: (kind: JoinedKind) => Effect.Effect<void, never, Scope.Scope>

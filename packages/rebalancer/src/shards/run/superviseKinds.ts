@@ -1,10 +1,13 @@
 /** Gives the kinds of a `ShardCluster` what `runShards` gives its one kind. */
 import { Election, LeaseStore } from "@coterie/election"
+import { closingTimeout } from "@coterie/membership/closingTimeout"
 import { keepRunning } from "@coterie/membership/keepRunning"
 import { OptionInvalid } from "@coterie/membership/options"
 import { Effect, FiberHandle, Option } from "effect"
 
 import { type JoinedKind, KindSupervisor } from "../node/KindSupervisor.ts"
+import { nodeShards } from "../node/nodeShards.ts"
+import { timingOf } from "../node/timingOf.ts"
 import { type ClusterPlace, intervalOf, leaseOf } from "./bootstrap.ts"
 import { agreeOnCount, keepCount } from "./kindCount.ts"
 import { followReadiness, serveProbes } from "./serveProbes.ts"
@@ -20,9 +23,10 @@ export const superviseKinds = Effect.fnUntraced(function* (options: ClusterPlace
   const store = options.store === undefined ? undefined : Option.getOrUndefined(yield* Effect.serviceOption(LeaseStore))
   const aside = yield* makeAside
   const kinds = new Set<{ isReady: () => boolean; isLeaving: boolean }>()
-  let starting = 0
+  const interval = intervalOf(options)
+  let hasHadKinds = false
   // No layer knows whether kinds are still to come, so a process without one is unready.
-  yield* serveProbes(options, () => starting === 0 && kinds.size > 0 && [...kinds].every(({ isReady }) => isReady()))
+  yield* serveProbes(options, () => kinds.size > 0 && [...kinds].every(({ isReady }) => isReady()))
 
   /** A program may close one kind's layer and go on. */
   const resumeIfStaying = Effect.suspend(() =>
@@ -31,6 +35,7 @@ export const superviseKinds = Effect.fnUntraced(function* (options: ClusterPlace
 
   const admit = Effect.fnUntraced(function* (count: ShardCount) {
     const kind = { isReady: (): boolean => false, isLeaving: false }
+    hasHadKinds = true
     yield* Effect.acquireRelease(
       Effect.sync(() => kinds.add(kind)),
       () =>
@@ -55,16 +60,10 @@ export const superviseKinds = Effect.fnUntraced(function* (options: ClusterPlace
     }
   })
 
-  return KindSupervisor.of({
-    interval: intervalOf(options),
-    startTogether: (start) =>
-      Effect.acquireUseRelease(
-        Effect.sync(() => starting++),
-        () => start,
-        () => Effect.sync(() => starting--)
-      ),
-    admit
-  })
+  // A coordinator first finishes the moves that it has begun. A kind that leaves has waited for that already.
+  const { mayStop } = yield* nodeShards(yield* timingOf({ interval }))
+  yield* Effect.addFinalizer(() => (hasHadKinds ? Effect.void : closingTimeout(leaseOf(options))(mayStop)))
+  return KindSupervisor.of({ interval, admit })
 })
 
 /** Stands aside in the cluster's scope, which outlives the kinds. */
