@@ -48,9 +48,18 @@ export const gatedRead = <A, E, R>(
     const counted: Read<A, E, R> = (servedBy, isFallback) =>
       Effect.suspend(() => (runs++ < runsMax ? read(servedBy, isFallback) : Effect.never))
     const local = atReplica(replica, demand, counted)
-    const strong = atEitherNode(replica, counted, mayRun)
     // The replica may only be slow, and the voter cut off. So the local read goes on beside the strong one, and the first to end counts.
     const refused = Latch.makeUnsafe(false)
+    const strong = Effect.gen(function* () {
+      // The fallback may be out of date. After a local run, the nearby node gets the last run only if it is responding.
+      const skipsNearby =
+        runs > 0 &&
+        replica.fallback?.isActive() === true &&
+        !(yield* Effect.raceFirst(Effect.as(silence.untilSilent, false), replica.refresh))
+      return yield* skipsNearby
+        ? Effect.tapCause(atLeader(replica, counted), () => refused.await)
+        : atEitherNode(replica, counted, mayRun)
+    })
     const onceHeard = Effect.gen(function* () {
       const answer = !silence.isSilent() || (yield* replica.refresh) ? yield* local : undefined
       return yield* answer ?? Effect.andThen(refused.open, Effect.never)

@@ -239,6 +239,30 @@ describe("when the voter fails", () => {
     })
   )
 
+  it.effect.each(["dies", "hangs"])("and is back unnoticed, it gets the second run if the nearby node %s", (fault) =>
+    Effect.gen(function* () {
+      const { ask, runs, world } = yield* twoNodes()
+      world.voter = "down"
+      yield* TestClock.adjust("2 minutes")
+      world.voter = "up"
+      if (fault === "dies") world.isDown = true
+      else yield* world.awake.close
+      assert.strictEqual(yield* within(1000, ask({ stalenessMillis: Infinity })), "voter")
+      assert.deepStrictEqual(runs, ["replica", "voter"])
+    })
+  )
+
+  it.effect("and stays down, a nearby node that was only slow still serves its read", () =>
+    Effect.gen(function* () {
+      const { ask, world } = yield* twoNodes()
+      world.voter = "down"
+      yield* TestClock.adjust("2 minutes")
+      yield* world.awake.close
+      yield* Effect.forkChild(Effect.delay(world.awake.open, 2000))
+      assert.strictEqual(yield* within(2100, ask({ stalenessMillis: Infinity })), "replica")
+    })
+  )
+
   it.effect("a read that began at the replica does not run a third time", () =>
     Effect.gen(function* () {
       const { read, world } = yield* twoNodes()
