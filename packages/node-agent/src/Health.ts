@@ -50,6 +50,10 @@ export class Health extends Context.Service<
     completePhase(phase: StartupPhase): Effect.Effect<void>
     /** One check for the event loop and one for each watched loop; one more, which fails, once a loop has died. */
     readonly liveness: Effect.Effect<ReadonlyArray<{ readonly name: string; readonly ok: boolean }>>
+    /** The checks of `addReadinessCheck`. */
+    readonly readiness?: Effect.Effect<ReadonlyArray<{ readonly name: string; readonly ok: boolean }>>
+    /** Makes `/health/ready` fail while `isReady` is false. It must answer from memory, and anyone may read `name`. */
+    addReadinessCheck?(name: string, isReady: Effect.Effect<boolean>): Effect.Effect<void>
     /** Watches a loop by the metrics that count its steps. */
     watchLoop(loop: WatchedLoop): Effect.Effect<void>
     /** Reports that a background loop has died; the agent does not recover from that. */
@@ -120,6 +124,7 @@ const makeHealth = Effect.fnUntraced(function* (readinessDelay: Duration.Duratio
   const deadLoop = yield* Deferred.make<Cause.Cause<unknown>>()
   const completed = new Set<StartupPhase>()
   const watched: Array<{ readonly counters: ReadonlyArray<string>; observation: LoopObservation }> = []
+  const readinessChecks = new Map<string, Effect.Effect<boolean>>()
   const context = yield* Effect.context()
   const clock = yield* Clock.Clock
   let dueMillis = nextBeat(startedMillis, watchPeriodMillis)
@@ -150,6 +155,10 @@ const makeHealth = Effect.fnUntraced(function* (readinessDelay: Duration.Duratio
       ),
       ...(Deferred.isDoneUnsafe(deadLoop) ? [{ name: "loops", ok: false }] : [])
     ]),
+    readiness: Effect.suspend(() =>
+      Effect.forEach(readinessChecks, ([name, isReady]) => Effect.map(isReady, (ok) => ({ name, ok })))
+    ),
+    addReadinessCheck: (name, isReady) => Effect.sync(() => void readinessChecks.set(name, isReady)),
     noteDeadLoop: (cause) => Effect.asVoid(Deferred.succeed(deadLoop, cause)),
     deadLoop: Deferred.await(deadLoop),
     watchLoop: ({ counters, interval, name, stepTimeout = Duration.zero }) =>

@@ -20,6 +20,7 @@ const features: ReadonlyMap<string, string> = new Map(
     rebalancer: ["rebalancer.enabled"],
     "rebalancer or slots": ["rebalancer"],
     replicas: ["replicas"],
+    shards: ["shards"],
     slots: [
       "backend.kind=valkey",
       "rebalancer.pauseMax",

@@ -112,6 +112,16 @@ export const agentCases = [
   ["shards.backpressure", held({ _tag: "backpressure", node: "a", cpu: 0.9, threshold: 0.8 }), "a is at 90 % CPU"],
   ["shards.moveSlow", { ...shards, runningMoves: [{ move, ageMillis: 600_000 }] }, "shard 7 from a to b"],
   ["shards.loadUnreadable", planned({ unreadable: ["a"] }), "no shard moves to or from a"],
+  [
+    "shards.failing",
+    [{ name: "rooms", shards: 4, failing: { count: 2, shards: [{ shard: 3, owner: "a", lastError: "boom" }] } }],
+    "2 of the 4 shards of rooms keep failing; shard 3 on a: boom"
+  ],
+  [
+    "shards.processFailing",
+    [{ name: "rooms", processes: [{ node: "b", isFailing: true, shards: 0 }] }],
+    "shards of rooms fail on b"
+  ],
   ["shards.cannotAddOrDrop", planned({ drops: [{ node: "a", shard: 7 }] }), "cannot drop shard 7 on a"],
   ["replicas.noCoordinator", "no leader", "no leader"],
   ["replicas.hostFailing", round({}, {}, { problem: "its disk is full" }), "its disk is full"],

@@ -11,18 +11,24 @@ import { HttpApiMiddleware } from "effect/http-api"
 import { leaderUnavailable, NotThere } from "../../api/problems.ts"
 import { Routes, serve } from "../../api/Routes.ts"
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
+import { Health } from "../../Health.ts"
 import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
 import { override, unpin } from "../drain/decide.ts"
 import type { Workload } from "../drain/responses.ts"
 import { Workloads } from "../drain/Workloads.ts"
 import { ShardPinsApi } from "./api.ts"
+import type { ShardsConfig } from "./config.ts"
+import { reportFailures } from "./reportFailures.ts"
 
 /** Provides `ShardDirectory` if the election gives fencing tokens, and serves the routes in any case. */
-export const shardsLayer = (config: RuntimeConfig) =>
+export const shardsLayer = (config: ShardsConfig) =>
   Layer.effectContext(
     Effect.gen(function* () {
       const directory = yield* openDirectory(config)
+      if (directory !== undefined) yield* reportFailures(directory)
+      if (config.shards.readiness)
+        yield* (yield* Health).addReadinessCheck?.("shards", areReady(directory)) ?? Effect.void
       const handlers = Layer.provide(shardsHandlers, [
         Layer.succeed(ShardDirectory, directory ?? noDirectory),
         HttpApiMiddleware.layerProblemDetails({ includeDetails: true })
@@ -44,6 +50,13 @@ export const shardsLayer = (config: RuntimeConfig) =>
         directory === undefined ? Context.empty() : Context.make(ShardDirectory, directory)
       return provided
     })
+  )
+
+/** As in `runShards`, it takes at least one kind, because a program may start its shards after its agent. */
+const areReady = (directory: ShardDirectory["Service"] | undefined): Effect.Effect<boolean> =>
+  Effect.map(
+    directory?.local ?? Effect.succeed([]),
+    (kinds) => kinds.length > 0 && kinds.every(({ isReady }) => isReady)
   )
 
 const openDirectory = Effect.fnUntraced(function* (config: RuntimeConfig) {

@@ -42,7 +42,8 @@ const makeProbes = Effect.gen(function* () {
       ...started.checks,
       { name: "not-draining", ok: drain._tag === "Serving" },
       { name: "alive", ok: members.some(({ id, state }) => id === membership.self && state === "alive") },
-      ...(isUnlisted(agents) ? [{ name: "listed", ok: false }] : [])
+      ...(isUnlisted(agents) ? [{ name: "listed", ok: false }] : []),
+      ...(health.readiness === undefined ? [] : yield* health.readiness)
     ]
     if (started.status !== "ok") return { ...started, checks }
     return drain._tag === "Serving" ? failedUnless(checks) : { status: "draining" as const, checks }

@@ -26,6 +26,11 @@ export class ShardDirectory extends Context.Service<
   {
     /** The names of all kinds of shards that processes run. */
     readonly spaces: Effect.Effect<ReadonlyArray<ShardSpace>, DirectoryUnavailable>
+    /**
+     * The kinds of shards that this process has joined; it needs no network. A kind `isReady` from its `ready` until it
+     * drains.
+     */
+    readonly local?: Effect.Effect<ReadonlyArray<{ readonly name: string; readonly isReady: boolean }>>
     /** The shards of one name, in pages. */
     list(selection: ShardSelection): Effect.Effect<ShardList, DirectoryUnavailable | ShardsUnknown>
     /** Why a shard is where it is. */

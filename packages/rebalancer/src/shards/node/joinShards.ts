@@ -54,8 +54,10 @@ export const joinShards = Effect.fnUntraced(function* <State, R, R2>(
   )
   if (copies !== undefined) yield* announceCopies(copies, host, options.standbys)
   yield* reportShards(options, host, hosted)
+  const firstReady = yield* Effect.forkScoped(host.until(() => host.state.isReady === true))
   yield* node.open(name, {
-    asked: (from, ask) => host.apply({ _tag: "Asked", from, ask })
+    asked: (from, ask) => host.apply({ _tag: "Asked", from, ask }),
+    isReady: () => firstReady.pollUnsafe()?._tag === "Success" && !host.state.draining
   })
   yield* (election.confirmedChanges ?? election.changes).pipe(
     Stream.runForEach(({ leader }) => host.apply({ _tag: "LeaderKnown", node: leader })),

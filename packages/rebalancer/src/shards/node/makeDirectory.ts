@@ -15,6 +15,7 @@ export const makeDirectory = Effect.fnUntraced(function* (options: { readonly in
   const { interval } = yield* checkLayerOptions("ShardDirectory", Options, options)
   const node = yield* nodeShards(yield* timingOf({ interval }))
   return {
+    local: Effect.sync(() => Array.from(node.local, ([name, { isReady }]) => ({ name, isReady: isReady() }))),
     spaces: node.describe({ _tag: "Spaces" }).pipe(
       Effect.flatMap(expect("Spaces")),
       Effect.map(({ spaces }) => spaces),

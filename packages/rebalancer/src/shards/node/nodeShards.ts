@@ -20,6 +20,8 @@ import { DirectoryUnavailable, type ShardsUnknown } from "../model/shardReports.
 export interface LocalShardSet {
   /** A coordinator wants a renewal. */
   readonly asked: (from: NodeId, ask: Ask) => Effect.Effect<unknown>
+  /** Whether they have been ready once, and are not draining. */
+  readonly isReady: () => boolean
 }
 
 /** The node as its own shards use it. */
@@ -30,6 +32,8 @@ export interface NodeShards {
   readonly renew: (to: NodeId, renewal: Renewal) => Effect.Effect<Answer | undefined>
   /** Lets others reach the shards of this name here, until the scope closes. */
   readonly open: (name: string, space: LocalShardSet) => Effect.Effect<void, never, Scope.Scope>
+  /** The shards that are open here, by name. */
+  readonly local: ReadonlyMap<string, LocalShardSet>
   /** Returns once this node can stop without leaving a shard to wait for the next coordinator. */
   readonly mayStop: Effect.Effect<void>
   /** Asks the coordinator where shards are. */
@@ -94,6 +98,7 @@ const makeNodeShards = Effect.fnUntraced(function* (timing: ShardTiming) {
           : Effect.sync(() => void spaces.set(name, space)),
         () => Effect.sync(() => void spaces.delete(name))
       ),
+    local: spaces,
     mayStop: coordinator.mayStop,
     describe: yield* serveDirectory(coordinator)
   } satisfies NodeShards
