@@ -37,6 +37,7 @@ export const makeLayout = (snapshot: ClusterSnapshot): Layout => {
     perShare: new Float64Array(nodes.length * dimensions.length),
     shareOfAll: new Float64Array(dimensions.length),
     leastPerShare: new Float64Array(dimensions.length),
+    capacityShare: new Float64Array(nodes.length).fill(1),
     open,
     unreadable,
     closing: Uint8Array.from(nodes, ({ condition }) => (mustBeEmptied(condition) ? 1 : 0)),
@@ -139,7 +140,7 @@ const countWantedCopies = (layout: Layout, total: Float64Array): void => {
 }
 
 const setFairShares = (
-  { dimensions, leastPerShare, nodes, open, perShare, shareOfAll }: Layout,
+  { capacityShare, dimensions, leastPerShare, nodes, open, perShare, shareOfAll }: Layout,
   total: Float64Array,
   listed: ReadonlyArray<SnapshotNode>
 ): void => {
@@ -151,6 +152,7 @@ const setFairShares = (
     for (let node = 0; node < nodes; node++) {
       const fairShare = (total[d]! * capacities[node]!) / room
       perShare[node * dimensions + d] = fairShare > 0 ? 1 / fairShare : 0
+      capacityShare[node] = Math.min(capacityShare[node]!, capacities[node]! / room)
     }
     leastPerShare[d] = Infinity
     for (let node = 0; node < nodes; node++) {

@@ -33,6 +33,8 @@ export interface Layout {
   readonly shareOfAll: Float64Array
   /** D: the smallest `perShare` of an open node, which is the one with the largest capacity. */
   readonly leastPerShare: Float64Array
+  /** N: the node's smallest part of the open nodes' capacity, in any dimension. */
+  readonly capacityShare: Float64Array
   /** N: 1 where shards may be placed and taken for balance. */
   readonly open: Uint8Array
   /** N: 1 where the load of a copy is not a finite number of at least 0, so that nobody knows what the node carries. */

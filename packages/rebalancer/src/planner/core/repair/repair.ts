@@ -19,6 +19,7 @@ import { bestHome, findRoomy, type Search } from "../model/search.ts"
 import { tenantAllows } from "../model/tenants.ts"
 import { depthMax, makeChains } from "./chains.ts"
 import { isSmall, type Need, repack } from "./repack.ts"
+import { isTinyAddition, makeTinySpread, type TinySpread } from "./spreadTiny.ts"
 
 /** Homes tried for each copy in a large cluster. */
 const repairSamples = 48
@@ -61,13 +62,14 @@ export const repair = (search: Search, isDrainAlone = false, kinds = repairs): M
   /** Runs one kind of repair, with chains up to this depth. Returns whether a copy found no home. */
   const isBlocked = ({ cause, run }: Repair, depth: number): boolean => {
     const fitsSomewhere = makeRoomCheck(layout)
+    const findHome = makeFindHome(search)
     let hasFailed = false
     run(search, (row, accepts) => {
       const shard = Math.floor(row / layout.copies)
       if (depth > 0 && !chains.hasTriesLeft()) return false
       // In a full cluster, trying every node for every copy would use up the effort of each plan.
       const isThorough = cause !== "limit" || fitsSomewhere(row)
-      const hasMoved = findHome(search, row, accepts, isThorough) || (depth > 0 && chains.repair(row, depth, accepts))
+      const hasMoved = findHome(row, accepts, isThorough) || (depth > 0 && chains.repair(row, depth, accepts))
       if (hasMoved && cause !== undefined && !causes.has(shard)) causes.set(shard, cause)
       hasFailed ||= !hasMoved
       return hasMoved
@@ -139,7 +141,7 @@ export const repairTogether = (search: Search, most = Infinity): Repacked => {
  * Gives homes to shards without an owner and to copies on nodes that must be emptied; leaders first, then large before
  * small, up to `most`.
  */
-export const rehome = (search: Search, most = Infinity, move: Move = (row) => findHome(search, row)): void => {
+export const rehome = (search: Search, most = Infinity, move: Move = makeFindHome(search)): void => {
   const { layout } = search
   for (const [count, row] of findHomeless(search).slice(0, most).entries()) {
     if (count % 1024 === 1023) findRoomy(search)
@@ -153,29 +155,38 @@ export const rehome = (search: Search, most = Infinity, move: Move = (row) => fi
 }
 
 /**
- * Moves the copy to its best home, if it has one. It takes a home that costs the shard a domain only if it finds no
- * other. With `isThorough`, it tries every node when the sampled ones are all ruled out.
+ * Returns a function that moves the copy to its best home, if it has one. It takes a home that costs the shard a domain
+ * only if it finds no other. With `isThorough`, it tries every node when the sampled ones are all ruled out.
  */
-const findHome = (search: Search, row: number, accepts?: (node: number) => boolean, isThorough = true): boolean => {
+const makeFindHome = (search: Search) => {
   const { layout } = search
-  const allows: typeof mayHold = accepts ? (_, __, node) => accepts(node) && mayStep(layout, row, node, true) : mayHold
-  const spreads: typeof mayHold = (_, __, node) => allows(layout, row, node) && keepsDomains(layout, row, node)
-  let home = layout.rules.levels.length > 0 ? mildestHome(search, row, spreads) : -1
-  if (home < 0) home = mildestHome(search, row, allows)
-  if (home < 0 && isThorough && search.effort > 0) home = bestHome(search, row, Infinity, allows)
-  if (home >= 0) takeStep(layout, row, home)
-  return home >= 0
+  let spread: TinySpread | undefined
+  return (row: number, accepts?: (node: number) => boolean, isThorough = true): boolean => {
+    const tiny = isTinyAddition(layout, row) ? (spread ??= makeTinySpread(layout)) : undefined
+    const choose = tiny?.bestHome ?? bestHome
+    const allows: typeof mayHold = accepts
+      ? (_, __, node) => accepts(node) && mayStep(layout, row, node, true)
+      : mayHold
+    const spreads: typeof mayHold = (_, __, node) => allows(layout, row, node) && keepsDomains(layout, row, node)
+    let home = layout.rules.levels.length > 0 ? mildestHome(search, row, spreads, choose) : -1
+    if (home < 0) home = mildestHome(search, row, allows, choose)
+    if (home < 0 && isThorough && search.effort > 0) home = choose(search, row, Infinity, allows)
+    if (home < 0) return false
+    takeStep(layout, row, home)
+    tiny?.count(row)
+    return true
+  }
 }
 
 /** The best of the allowed homes that have the lowest penalty. */
-const mildestHome = (search: Search, row: number, allows: typeof mayHold): number => {
+const mildestHome = (search: Search, row: number, allows: typeof mayHold, choose: TinySpread["bestHome"]): number => {
   const { layout } = search
-  if (layout.rules.penalty === undefined) return bestHome(search, row, repairSamples, allows)
+  if (layout.rules.penalty === undefined) return choose(search, row, repairSamples, allows)
   const penalties = Array.from({ length: layout.nodes }, (_, node) =>
     allows(layout, row, node) ? repairPenalty(layout, row, node) : Infinity
   )
   const least = Math.min(...penalties)
-  return least === Infinity ? -1 : bestHome(search, row, Infinity, (_, __, node) => penalties[node] === least)
+  return least === Infinity ? -1 : choose(search, row, Infinity, (_, __, node) => penalties[node] === least)
 }
 
 /**

@@ -14,6 +14,7 @@ import { bestHome, startSearch } from "../model/search.ts"
 import { defaultSettings, type PlannerSettings } from "../model/settings.ts"
 import type { ClusterSnapshot } from "../model/snapshot.ts"
 import type { Unsettled } from "../model/unsettled.ts"
+import { isTiny } from "./spreadTiny.ts"
 
 interface Searched {
   readonly snapshot: ClusterSnapshot
@@ -40,6 +41,8 @@ export const spreadRepairs = (searched: Searched): void => {
   for (let shard = 0; shard < layout.shards && search.effort > 0; shard++) {
     if (unsettled.shards.has(shard) || layout.rules.pins.has(shard)) continue
     for (const { from, row } of repairsOf(layout, before, shard)) {
+      // A tiny addition is quick, and its home was chosen for the time when the shard has grown.
+      if (from < 0 && isTiny(layout, row)) continue
       const wave = waveAt(arrivals, layout.home[row]!)
       const isSooner = (node: number): boolean =>
         waveAt(arrivals, node) < wave && !wasOn(layout, shard, node) && mayBalance(layout, row, node)
