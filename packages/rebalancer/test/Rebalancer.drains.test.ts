@@ -87,7 +87,7 @@ describe("a drain", () => {
  * Drains node a, which leads 10 of 50 shards and follows 20. Only steps of the kind `ends` end. Counts those that leave
  * a.
  */
-const sweepsOf = ({ ends, options = {}, settings = {}, sweeps }) =>
+const sweepsOf = ({ ends, options = {}, settings = {}, sweeps, failures = 0 }) =>
   Effect.gen(function* () {
     const ids = ["a", "b", "c", "d", "e"]
     const shards = Array.from({ length: 50 }, (_, shard) => ({
@@ -101,6 +101,8 @@ const sweepsOf = ({ ends, options = {}, settings = {}, sweeps }) =>
     const dispatch = (move) =>
       Effect.suspend(() => {
         if (move.source === "a") started.push(move.kind)
+        if (move.kind === "leader" && started.filter((kind) => kind === "leader").length <= failures)
+          return Effect.die("no")
         if (move.kind !== ends) return Effect.never
         shards[move.shard].replicas = replicasAfter({ shards }, { ...move, from: move.source, to: move.target })
         return Effect.void
@@ -124,6 +126,25 @@ describe("a drained node's handovers", () => {
   it.effect("do not wait for its copies", () =>
     Effect.gen(function* () {
       assert.deepStrictEqual(yield* sweepsOf({ ends: "leader", sweeps: 8 }), { handovers: 10, copies: 2 })
+    })
+  )
+
+  it.effect.each([1, 6])("do not wait for its copies after %i failures", (failures) =>
+    Effect.gen(function* () {
+      const { handovers } = yield* sweepsOf({ ends: "leader", failures, sweeps: 40 })
+      assert.strictEqual(handovers, 10 + failures)
+    })
+  )
+
+  it.effect("do not starve its copies if they always fail", () =>
+    Effect.gen(function* () {
+      const { copies } = yield* sweepsOf({
+        ends: "replica",
+        failures: Infinity,
+        options: { maxMovesTotal: 1 },
+        sweeps: 80
+      })
+      assert.isAtLeast(copies, 20)
     })
   )
 

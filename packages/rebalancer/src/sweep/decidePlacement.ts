@@ -65,7 +65,7 @@ export const decidePlacement = Effect.fn("Rebalancer.decide")(function* (
   noteLeavingNodes(earlier.failures, drained)
   const snapshot: ClusterSnapshot = {
     ...drained,
-    ...failuresIn(earlier.failures, drained),
+    ...failuresIn(earlier.failures, drained, running),
     pending,
     movesAtOnce,
     without: [...(read.success.without ?? []), ...earlier.unsupported]

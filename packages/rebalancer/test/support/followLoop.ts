@@ -41,6 +41,10 @@ const few = fc.integer({ min: 1, max: 4 })
 /** Every documented way in which a call of the dispatcher can fail. */
 const failures = ["fails", "throws", "throws at once", "withdrawn", "own backoff"]
 
+export const stepKinds = ["leader", "replica", "add", "drop"]
+
+const kindOf = ({ from, kind }) => (kind === "replica" && from === undefined ? "add" : kind)
+
 export const anyScenario = fc.record({
   options: fc.record(
     { maxMovesTotal: few, maxMovesPending: few, maxMovesPerGroup: few },
@@ -58,6 +62,11 @@ export const anyScenario = fc.record({
       end: fc.oneof(fc.constant("done"), fc.constantFrom(...failures))
     }),
     { maxLength: 20, size: "max" }
+  ),
+  /** How the first steps of each kind end, whatever `fates` says. */
+  firstEnds: fc.record(
+    Object.fromEntries(stepKinds.map((kind) => [kind, fc.array(fc.constantFrom(...failures), { maxLength: 2 })])),
+    { noNullPrototype: true }
   ),
   /** If set, every step that does not succeed ends in this way, which must cause no backoff. */
   deferral: fc.constantFrom(undefined, undefined, "withdrawn", "own backoff"),
@@ -83,12 +92,44 @@ export const anyScenario = fc.record({
 
 const copyOf = (cluster) => ({ ...cluster, shards: cluster.shards.map((shard) => ({ ...shard })) })
 
-const makeWorld = (input, settings, { deferral, failing, fates, lagReadings = 0, methods, options, readMillis }) => {
+/** A shard that a draining node leads, and that nothing keeps from its handover; -1 for none. */
+const findHandover = ({ cluster, misses, running }, settings) => {
+  const { nodes, pending, pins = [], shards } = cluster
+  const others = [...running, ...pending]
+  // Limits, backoffs and the turns of handovers are reasons to wait.
+  if (nodes.some(({ limit }) => limit !== undefined) || misses.length > new Set(misses).size) return -1
+  if (others.some(({ kind }) => kind === "leader") || pending.length > 0) return -1
+  const conditions = new Map(nodes.map(({ condition = "active", id }) => [id, condition]))
+  const found = shards.findIndex(
+    ({ replicas: [leader, ...followers], wanted = followers.length + 1 }, shard) =>
+      conditions.get(leader) === "draining" &&
+      followers.length > 0 &&
+      followers.length + 1 === wanted &&
+      followers.every((id) => conditions.get(id) === "active") &&
+      ![...others, ...pins].some((other) => other.shard === shard)
+  )
+  if (found < 0) return -1
+  // If balance wants the new copy to lead, the planner moves the leading copy without a handover.
+  const moving = others.filter(({ kind }) => kind !== "drop").map(({ from, shard, to }) => ({ from, shard, to }))
+  const { moves } = planShards(makeSnapshot({ ...cluster, pending: moving }), { ...settings, maxMoves: 1000 })
+  return moves.find(({ shard }) => shard === found)?.kind === "leader" ? found : -1
+}
+
+const makeWorld = (input, settings, scenario, ends) => {
+  const { deferral, failing, fates, firstEnds = {}, lagReadings = 0, methods, options, readMillis } = scenario
   const world = {
     cluster: copyOf({ pending: [], ...input }),
     running: new Set(),
     broken: [],
     steps: 0,
+    stepsByKind: Object.fromEntries(stepKinds.map((kind) => [kind, 0])),
+    /** The shard of each step that has not succeeded. */
+    misses: [],
+    hasJustThrown: false,
+    /** By shard: when a copy started, although the shard's handover could have. */
+    overtaken: new Map(),
+    /** When a step last ended that had held up a handover. */
+    handoverMayWaitAtMillis: -Infinity,
     successes: 0,
     failingNodes: failing?.nodes.map((node) => `n${node % input.nodes.length}`) ?? [],
     failingShards: failing?.shards.map((shard) => shard % input.shards.length) ?? [],
@@ -99,7 +140,7 @@ const makeWorld = (input, settings, { deferral, failing, fates, lagReadings = 0,
   }
   const { cluster, running } = world
 
-  const checkStart = (step) => {
+  const checkStart = (step, nowMillis) => {
     const others = [...running, ...cluster.pending]
     demand(!others.some(({ shard }) => shard === step.shard), () => `shard ${step.shard} is moving already`)
     demand(!world.isPaused || isLeaving(cluster, step.from ?? step.node ?? step.to), () => "a step starts in a pause")
@@ -114,6 +155,19 @@ const makeWorld = (input, settings, { deferral, failing, fates, lagReadings = 0,
           (settings.movesPerNode ?? 256),
         () => `too many moves ${end} ${step[end]}`
       )
+    // A sweep does not know of the steps that have ended while it was reading.
+    const isInformed = nowMillis - readMillis > world.handoverMayWaitAtMillis && !world.hasJustThrown
+    // The order is not checked during a pause, in which a copy can still overtake a handover.
+    if (isInformed && !world.isPaused && kindOf(step) === "replica" && isLeaving(cluster, step.from))
+      world.overtaken.set(findHandover(world, settings), nowMillis)
+    // Only a later handover shows that the loop wanted one.
+    demand(
+      step.kind !== "leader" ||
+        !isLeaving(cluster, step.from) ||
+        (world.overtaken.get(step.shard) ?? Infinity) >= nowMillis,
+      () => `a copy has started before the handover of shard ${step.shard}`
+    )
+    world.overtaken.delete(step.shard)
     checkWave({ ...cluster, pending: moves }, [step], settings)
     return carryOutMove(copyOf(cluster), step)
   }
@@ -122,29 +176,40 @@ const makeWorld = (input, settings, { deferral, failing, fates, lagReadings = 0,
     shard.replicas =
       step.kind === "drop" ? shard.replicas.filter((id) => id !== step.node) : replicasAfter(cluster, step)
   }
-  const nextFate = () => {
-    const { end, millis } = fates[world.steps] ?? { end: "done", millis: 100 }
+  const nextFate = (kind) => {
+    const { end: inTurn, millis } = fates[world.steps] ?? { end: "done", millis: 100 }
+    const end = firstEnds[kind]?.[world.stepsByKind[kind]] ?? inTurn
     return { end: end === "done" ? end : (deferral ?? end), millis }
   }
-  const throwIfFated = () => {
-    if (nextFate().end !== "throws at once") return
+  const countStep = (kind) => {
     world.steps++
+    world.stepsByKind[kind]++
+  }
+  const throwIfFated = (kind, steps) => {
+    if (nextFate(kind).end !== "throws at once") return
+    countStep(kind)
+    world.hasJustThrown = true
+    world.misses.push(...steps.map(({ shard }) => shard))
     throw new Error("no")
   }
   const take = (step, move, plainFailure = new DispatchFailed({ move, detail: "no" })) => {
-    throwIfFated()
+    throwIfFated(kindOf(step), [step])
     return Effect.gen(function* () {
       // The loop would catch a throw.
       yield* Effect.catchDefect(
-        Effect.sync(() => checkStart(step)),
+        Effect.map(Clock.currentTimeMillis, (nowMillis) => checkStart(step, nowMillis)),
         (error) => Effect.sync(() => world.broken.push(error))
       )
       running.add(step)
-      const fate = nextFate()
-      world.steps++
+      const fate = nextFate(kindOf(step))
+      countStep(kindOf(step))
       yield* Effect.sleep(fate.millis)
       const isFailing = world.failingNodes.includes(step.to) || world.failingShards.includes(step.shard)
       const end = fate.end === "done" && isFailing ? (deferral ?? "fails") : fate.end
+      if (step.kind === "leader" || isLeaving(cluster, cluster.shards[step.shard].replicas[0] ?? step.to))
+        world.handoverMayWaitAtMillis = yield* Clock.currentTimeMillis
+      ends.add(`${kindOf(step)} ${end}`)
+      if (end !== "done") world.misses.push(step.shard)
       if (end.startsWith("throws")) return yield* Effect.die(plainFailure)
       if (end === "fails") return yield* Effect.fail(plainFailure)
       if (end !== "done")
@@ -171,7 +236,7 @@ const makeWorld = (input, settings, { deferral, failing, fates, lagReadings = 0,
     addReplica: ({ node, shard }) => change({ kind: "replica", shard, to: node }, node),
     dropReplica: (drop) => change(drop, drop.node),
     dispatchAll: (moves) => {
-      throwIfFated()
+      throwIfFated(moves[0].kind, moves)
       return Effect.forEach(
         moves,
         (move) => Effect.match(dispatch(move), { onSuccess: () => [], onFailure: (failure) => [failure] }),
@@ -188,6 +253,7 @@ const makeWorld = (input, settings, { deferral, failing, fates, lagReadings = 0,
   }
   // The reading knows nothing of operators' drains, and is out of date when it arrives.
   const read = Effect.sync(() => {
+    world.hasJustThrown = false
     demand(!world.isReadBad, () => "a metric is missing")
     return makeSnapshot({ ...cluster, nodes: input.nodes, shards: cluster.shards.map(reported) })
   }).pipe(Effect.tap(Effect.sleep(readMillis)))
@@ -249,11 +315,11 @@ const awaitPlaceable = (world, scenario, wait) =>
 
 /**
  * Two nodes take turns at leading. After the last event, the loop must place what it can. Then all failures end, and it
- * runs until it rests.
+ * runs until it rests. `ends` collects the kinds of steps with the ways in which they ended.
  */
-export const followLoop = (input, settings, scenario) =>
+export const followLoop = (input, settings, scenario, ends = new Set<string>()) =>
   Effect.gen(function* () {
-    const world = makeWorld(input, settings, scenario)
+    const world = makeWorld(input, settings, scenario, ends)
     const { cluster } = world
     const overrides = yield* Overrides
     const start = Effect.flatMap(Layer.build(Layer.fresh(world.layer)), (built) =>

@@ -16,7 +16,7 @@ import { fewOf } from "@coterie/election/rules"
 
 import { accepts, type ClusterSnapshot, mustBeEmptied } from "../../planner/core/model/snapshot.ts"
 import { addDeferral, type Deferrals } from "./deferrals.ts"
-import { keyOf, renumber, type Step, targetOf } from "./steps.ts"
+import { isMove, keyOf, renumber, type Step, targetOf } from "./steps.ts"
 
 /** Failures since the last success. */
 interface Streak {
@@ -117,10 +117,34 @@ const blameTarget = ({ sweep, targets }: Failures, target: string, step: Step, s
   })
 }
 
+/**
+ * Whether a shard whose step has failed stays at the front of the line, because a leaving node still leads it. Behind
+ * the copies, its handover could wait for hours. A handover that keeps failing stays there only while a copy is
+ * running, so that it cannot starve the copies.
+ */
+const keepsItsTurn = (
+  failures: Failures,
+  step: Step,
+  { nodes, shards }: ClusterSnapshot,
+  isCopying: boolean
+): boolean => {
+  const [leader, ...followers] = Array.from(
+    shards.replicas.subarray(step.shard * shards.copies, (step.shard + 1) * shards.copies),
+    (node) => nodes[node]
+  )
+  if (leader === undefined || !mustBeEmptied(leader.condition)) return false
+  if (!followers.some((node) => node !== undefined && accepts(node.condition))) return false
+  const tries = [failures, failures.deferrals].map((streaks) => streaks.shards.get(keyOf(step))?.count ?? 0)
+  if (Math.max(...tries) < 2) return true
+  // A move off another node had nothing to do with the drain.
+  return isMove(step) && (!failures.leaving.has(step.source) || (step.kind === "leader" && isCopying))
+}
+
 /** What the planner must know about the failures, by the snapshot's shard ids. */
 export const failuresIn = (
   failures: Failures,
-  snapshot: ClusterSnapshot
+  snapshot: ClusterSnapshot,
+  running: ReadonlyArray<Step>
 ): Pick<ClusterSnapshot, "backoff" | "failed"> => {
   const lastSteps = renumber(
     Array.from(failures.shards.values(), ({ lastStep }) => lastStep),
@@ -135,8 +159,9 @@ export const failuresIn = (
     return [targets.length !== 1 && isWaiting(streak, failures.sweep, 1 / 2) ? { shard } : { shard, targets }]
   })
   const nodes = failingTargets(failures, snapshot)
+  const isCopying = running.some(({ kind }) => kind === "replica" || kind === "add")
   return {
-    failed: lastSteps.map(({ shard }) => shard),
+    failed: lastSteps.filter((step) => !keepsItsTurn(failures, step, snapshot, isCopying)).map(({ shard }) => shard),
     ...(nodes.length + shards.length > 0 && { backoff: { nodes, shards } })
   }
 }
