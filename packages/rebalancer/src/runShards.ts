@@ -10,7 +10,6 @@ import type { OptionsInput } from "@coterie/membership/options"
 import { layerLogger } from "@coterie/membership/programLogger"
 import { Cause, Deferred, Duration, Effect, Exit, Fiber, Layer, Predicate, type Schema } from "effect"
 
-import type { HandlerTotal } from "./shards/host/runningHandlers.ts"
 import type { ShardOwner } from "./shards/model/ShardsService.ts"
 import { ClusterShards } from "./shards/node/clusterShards.ts"
 import { asyncAdapter, type RunFunction } from "./shards/promises/asyncAdapter.ts"
@@ -158,11 +157,9 @@ export const runShards = async <
   const started = Promise.withResolvers<RunningShards<Asked, Answer, Failure, ReadQuestion, ReadAnswer, Answers>>()
   const { promise: ended, resolve: end } = Promise.withResolvers<void>()
 
-  let running: HandlerTotal | undefined
   let handover: ReturnType<typeof beginHandover> | undefined
 
-  const joinShards = ClusterShards.use(({ caller, handlers, leave, reader, shards }) => {
-    running = handlers
+  const joinShards = ClusterShards.use(({ caller, leave, reader, shards }) => {
     started.resolve({
       ...promiseCalls<Asked, Answer, Failure, Answers>(caller),
       ...promiseReads(reader),
@@ -183,7 +180,7 @@ export const runShards = async <
       const afterOthers = handover?.awaitOthers ?? Effect.void
       return Effect.andThen(
         standAside,
-        leave(hook?.programListens() === true ? Effect.andThen(afterOthers, linger) : afterOthers, handover?.group)
+        leave(hook?.programListens() === true ? Effect.andThen(afterOthers, linger) : afterOthers)
       )
     })
   }).pipe(Effect.provide(Layer.provideMerge(shardsAt(options, asyncAdapter(input, ended)), layerLogger(logger))))
@@ -191,7 +188,7 @@ export const runShards = async <
   const untilEnd = Effect.gen(function* () {
     const fiber = yield* Effect.forkDetach(joinShards)
     yield* Effect.raceAllFirst([Fiber.await(fiber), Deferred.await(stopCalled), untilAborted(signal ?? hook?.signal)])
-    handover = beginHandover(options.name, running)
+    handover = beginHandover(options.name)
     // In a later turn: `stop()` may have been called from the work that is to be interrupted.
     yield* Effect.yieldNow
     yield* Effect.timeoutOption(Fiber.interrupt(fiber), Duration.times(options.handOver, endShare))

@@ -2,7 +2,6 @@
  * Where one shard's calls, streams and connections are handled while this process owns it. Each attempt gets one reply,
  * and runs the handler at most once.
  */
-import { monotonicMillisOf } from "@coterie/membership"
 import { type Alarm, makeAlarm } from "@coterie/membership/alarm"
 import { Cause, type Clock, Context, Effect, Latch, type Scope } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
@@ -68,8 +67,8 @@ export class RequestHandler extends Context.Service<
     readonly leaving: Effect.Effect<void>
     /** What the calls of the shard's `run` come from. */
     readonly origin: CallOrigin
-    /** Counts as a running handler until the scope closes. */
-    readonly hold: Effect.Effect<unknown, never, Scope.Scope>
+    /** Counts a stream as running until the scope closes, but only briefly after its signal has fired. */
+    readonly hold: (signal: AbortSignal) => Effect.Effect<unknown, never, Scope.Scope>
     /** Calls the listener at `close`, or now if that is over. It replaces the listener before. */
     readonly onClose: (listener: () => void) => void
     /**
@@ -83,6 +82,8 @@ export class RequestHandler extends Context.Service<
     readonly seal: () => void
     /** Takes no further call, aborts the handlers that run, and tells their callers that the outcome is unknown. */
     readonly cut: () => void
+    /** Stops counting the handlers that `cut` has aborted. */
+    readonly abandon: () => void
     /** Open while no handler runs. One that has been aborted runs until it has cleaned up. */
     readonly idle: Latch.Latch
   }
@@ -206,23 +207,44 @@ export const makeRequestHandler = (options: RequestHandlerOptions): RequestHandl
     open: state.open,
     leaving: state.isClosed.await,
     origin: handlers,
-    hold: Effect.acquireRelease(
-      Effect.sync(() => handlers.begin(undefined, false)),
-      (handler) => Effect.sync(() => handlers.end(handler))
-    ),
+    hold: (signal) =>
+      Effect.acquireRelease(
+        Effect.sync(() => hold(state, signal)),
+        Effect.sync
+      ),
     explainWait: (why) => (state.whyWaiting = why),
     close: (group) => close(state, group),
     closedAtMillis: () => handlers.closedAtMillis,
     seal: () => seal(state),
     cut: () => cut(state),
+    abandon: () => {
+      for (const call of state.running.values()) end(state, call, ownerLost)
+    },
     idle: handlers.isIdle
   }
 }
 
+/** The finalizer of a stream over an async generator waits for the generator's next item, which may never come. */
+const streamCleanUpMillis = 1000
+
+const hold = ({ clock, handlers }: State, signal: AbortSignal): (() => void) => {
+  const handler = handlers.begin(undefined)
+  const release = (): void => {
+    alarm.clear()
+    handlers.end(handler)
+  }
+  const alarm = makeAlarm(clock, release)
+  const limit = () => handler.hasEnded || alarm.setIn(streamCleanUpMillis)
+  if (signal.aborted) limit()
+  else signal.addEventListener("abort", limit)
+  return release
+}
+
 const close = (state: State, group?: StopGroup): void => {
   state.group = group
-  state.handlers.closedAtMillis ??= monotonicMillisOf(state.clock)
-  if (!state.isClosed.openUnsafe()) return
+  if (state.isClosed.isOpen()) return
+  state.handlers.close(state.running.values().flatMap(({ handler }) => handler ?? []))
+  state.isClosed.openUnsafe()
   state.onClose?.()
   state.stuckAlarm?.clear()
   for (const call of state.waiting) end(state, call, notMine)
@@ -331,7 +353,7 @@ const wait = (state: State, call: Call): void => {
 
 const begin = (state: State, call: Call, { handler, schema }: Offer): void => {
   call.slot = state.running.add(call)
-  const origin = (call.handler = state.handlers.begin(call.attempt.label, state.isClosed.isOpen()))
+  const origin = (call.handler = state.handlers.begin(call.attempt.label))
   // Streams and connections count by their number.
   const meter = call.kind === "call" ? state.meter() : undefined
   const account = meter && { millis: 0 }

@@ -11,10 +11,13 @@
  *    calls have no label.
  * 2. The call's label comes no later than that of a running handler. So the earliest work in the cluster can always go on,
  *    and the shard still becomes idle, because it takes nothing later than what it has.
- * 3. A handler may have waited 2 s for a call of this shard. That ends the deadlock in which earlier work waits in a key's
- *    queue behind later work. Async handlers have no labels, so they rely on it more often. In the first second of
- *    leaving, 250 ms suffice, because a stall of 2 s can flood the queues of busy keys. After that second, so short a
- *    wait would let a steady load of slow handlers keep the shard for good.
+ * 3. A handler may have waited too long for a call of this shard. That ends the deadlock in which earlier work waits in a
+ *    key's queue behind later work. Async handlers have no labels, so they rely on it more often.
+ *
+ * Cases 1 and 3 also take calls that no handler needs, and each of those must end before the shard can move. In the
+ * first second that costs little, so case 3 applies after 250 ms: a longer stall can flood the queues of busy keys.
+ * Later, case 3 takes 2 s, and both cases apply only if the shard is stuck: the same call has been its oldest for 1 s.
+ * Otherwise a steady load of slow handlers would keep the shard until `handOver` cuts them.
  *
  * Labels only order calls. Clocks that differ can lengthen a move, up to `handOver`, but never give a shard two owners.
  *
@@ -33,7 +36,9 @@ import {
   type OwnCall
 } from "../calls/CallOrigin.ts"
 
-const deadlockMillis = { usual: 2000, early: 250, earlyUntil: 1000 }
+const earlyMillis = 1000
+const deadlockMillis = { early: 250, later: 2000 }
+const stuckMillis = 1000
 
 /** The handlers of all shards of one name in this process. */
 export class HandlerTotal {
@@ -60,6 +65,8 @@ export const untilGroupIsIdle = (group: StopGroup): Effect.Effect<void> =>
 /** One handler. As the origin of calls, it gives them their labels. */
 export class RunningHandler implements CallOrigin {
   hasEnded = false
+  /** Whether its shard took it while leaving. */
+  isLate = false
   readonly #shard: RunningHandlers
   #label: Label | undefined
   #calls = 0
@@ -90,42 +97,61 @@ export class RunningHandlers implements CallOrigin {
   closedAtMillis: number | undefined
   readonly #total: HandlerTotal
   #running = 0
-  /** When each handler was taken since the shard began to leave, the oldest first. */
-  #late: Map<RunningHandler, number> | undefined
-  /** The late handler with the latest label, or undefined if it must be looked for. */
+  #late = 0
+  /** Since when the leaving shard has waited for each of its handlers, the oldest first. */
+  #awaited: Map<RunningHandler, number> | undefined
+  /** The one of them with the latest label, or undefined if it must be looked for. */
   #latest: RunningHandler | undefined
   /** The calls that the shard is waiting for, the oldest first. */
   #ownCalls: Set<{ readonly sinceMillis: number }> | undefined
+  /** When the leaving shard's oldest call last ended. */
+  #progressMillis = -Infinity
 
   constructor(clock: Clock.Clock, total: HandlerTotal) {
     this.clock = clock
     this.#total = total
   }
 
-  /** Counts a handler until `end`. It is late if the shard is leaving. */
-  begin(label: Label | undefined, isLate: boolean): RunningHandler {
+  /** Counts a handler until `end`. */
+  begin(label: Label | undefined): RunningHandler {
     const handler = new RunningHandler(this, label)
     if (this.#running++ === 0) this.isIdle.closeUnsafe()
     if (this.#total.running++ === 0) this.#total.isIdle.closeUnsafe()
-    if (!isLate) return handler
+    if (this.closedAtMillis === undefined) return handler
+    handler.isLate = true
+    this.#late++
     this.#total.late++
-    ;(this.#late ??= new Map()).set(handler, monotonicMillisOf(this.clock))
-    const own = handler.label()
-    if (this.#latest !== undefined && comesAfter(own, this.#latest.label())) this.#latest = handler
+    this.#await(handler)
     return handler
   }
 
   end(handler: RunningHandler): void {
+    if (handler.hasEnded) return
     handler.hasEnded = true
-    if (this.#late?.delete(handler) === true) this.#total.late--
+    if (handler.isLate) {
+      this.#late--
+      this.#total.late--
+    }
+    this.#awaited?.delete(handler)
     if (this.#latest === handler) this.#latest = undefined
     if (--this.#total.running === 0) this.#total.isIdle.openUnsafe()
     if (--this.#running === 0) this.isIdle.openUnsafe()
   }
 
+  /** The shard begins to leave while these handlers run. */
+  close(handlers: Iterable<RunningHandler>): void {
+    this.closedAtMillis = monotonicMillisOf(this.clock)
+    for (const handler of handlers) this.#await(handler)
+  }
+
   beginCall(label: Label = emptyLabel): OwnCall {
     const calls = (this.#ownCalls ??= new Set())
-    const call = { label, sinceMillis: monotonicMillisOf(this.clock), end: () => void calls.delete(call) }
+    const end = (): void => {
+      if (this.closedAtMillis !== undefined && calls.values().next().value === call)
+        this.#progressMillis = monotonicMillisOf(this.clock)
+      calls.delete(call)
+    }
+    const call = { label, sinceMillis: monotonicMillisOf(this.clock), end }
     calls.add(call)
     return call
   }
@@ -133,26 +159,30 @@ export class RunningHandlers implements CallOrigin {
   /** Whether the leaving shard takes a call from a shard. `group` is set in the last process. */
   mayDependOn(label: Label, group: StopGroup | undefined): boolean {
     if (group !== undefined && (label.length > 0 || group().some(({ late, running }) => running > late))) return true
-    if (this.#running > (this.#late?.size ?? 0)) return true
     const latest = this.#findLatest()
-    return latest !== undefined && (!comesAfter(label, latest.label()) || this.#mayBeDeadlocked())
+    if (latest !== undefined && !comesAfter(label, latest.label())) return true
+
+    const nowMillis = monotonicMillisOf(this.clock)
+    const isEarly = nowMillis < (this.closedAtMillis ?? 0) + earlyMillis
+    // The call need not be a handler's own: it may wait for a worker, and async handlers call as `run` does.
+    const [{ sinceMillis: calledMillis = Infinity } = {}] = this.#ownCalls ?? []
+    if (!isEarly && nowMillis - Math.max(calledMillis, this.#progressMillis) < stuckMillis) return false
+    if (this.#running > this.#late) return true
+    const [takenMillis = Infinity] = this.#awaited?.values() ?? []
+    return nowMillis - Math.max(takenMillis, calledMillis) >= deadlockMillis[isEarly ? "early" : "later"]
+  }
+
+  #await(handler: RunningHandler): void {
+    ;(this.#awaited ??= new Map()).set(handler, monotonicMillisOf(this.clock))
+    const label = handler.label()
+    if (this.#latest !== undefined && comesAfter(label, this.#latest.label())) this.#latest = handler
   }
 
   #findLatest(): RunningHandler | undefined {
     if (this.#latest !== undefined) return this.#latest
     let latest: RunningHandler | undefined
-    for (const handler of this.#late?.keys() ?? [])
+    for (const handler of this.#awaited?.keys() ?? [])
       if (latest === undefined || comesAfter(handler.label(), latest.label())) latest = handler
     return (this.#latest = latest)
-  }
-
-  /** The call need not be the handler's own: it may wait for a worker, and async handlers call as `run` does. */
-  #mayBeDeadlocked(): boolean {
-    const [takenMillis = Infinity] = this.#late?.values() ?? []
-    const [oldest] = this.#ownCalls ?? []
-    const { early, earlyUntil, usual } = deadlockMillis
-    const nowMillis = monotonicMillisOf(this.clock)
-    const waitedMillis = nowMillis - Math.max(takenMillis, oldest?.sinceMillis ?? Infinity)
-    return waitedMillis >= (nowMillis < (this.closedAtMillis ?? 0) + earlyUntil ? early : usual)
   }
 }

@@ -14,7 +14,7 @@ import { describeThrown } from "../calls/values.ts"
 import type { CallCounts } from "../core/messages.ts"
 import { type AnswerOptions, ShardLease, ShardLost, type ShardQuestion } from "../model/ShardLease.ts"
 import type { ShardSubscription } from "../model/ShardQuestion.ts"
-import { effectStreamHandler } from "../streams/streamHandler.ts"
+import { effectStreamHandler, type StreamCall } from "../streams/streamHandler.ts"
 import type { OpenChannels } from "./core/usageMeter.ts"
 import { countHandled, type HandledCounter } from "./countHandled.ts"
 import { RequestHandler, makeRequestHandler, stuckMillis } from "./requestHandler.ts"
@@ -147,7 +147,9 @@ export const makeShardWork = Effect.fnUntraced(function* <R>(
     windDown: (group = () => [context.total]) => windDown(context, running, group),
     handlers: context.total,
     cut: (shard) =>
-      end(shard, ({ requests, fiber }) => Effect.andThen(Effect.sync(requests.cut), Fiber.interrupt(fiber))),
+      end(shard, ({ requests, fiber }) =>
+        Effect.all([Effect.sync(requests.cut), Effect.sync(requests.abandon), Fiber.interrupt(fiber)])
+      ),
     deliver: (attempt, onReply) =>
       running.get(attempt.shard)?.requests.ask(attempt, onReply) ?? refuse(onReply, notMine),
     measure: (onCall) => {
@@ -326,7 +328,8 @@ const endInOrder = (
   const outOfTime = untilLost(grant).pipe(
     within(1),
     Effect.andThen(Effect.sync(requests.cut)),
-    Effect.andThen(Effect.timeoutOption(untilLost(grant), Duration.times(handOver, cleanUpShare)))
+    Effect.andThen(Effect.timeoutOption(untilLost(grant), Duration.times(handOver, cleanUpShare))),
+    Effect.andThen(Effect.sync(requests.abandon))
   )
   const endCalls = Effect.raceFirst(requests.idle.await, outOfTime)
   const endWork = requests.idle.await.pipe(within(callsFirstShare), Effect.andThen(interrupt))
@@ -349,8 +352,8 @@ const leaseOf = (name: string, { leftMillis, shard, token }: Grant, requests: Re
     ) =>
       Effect.contextWith((services: Context.Context<R>) => {
         // The shard waits for a stream's finalizers, as it does for those of a call.
-        const held = (asked: ShardSubscription<unknown, unknown>) =>
-          Stream.unwrap(Effect.map(requests.hold, () => generate(asked)))
+        const held = (asked: StreamCall<unknown, unknown>) =>
+          Stream.unwrap(Effect.map(requests.hold(asked.signal), () => generate(asked)))
         const handler = effectStreamHandler(held, services, readsNotes(options?.schema))
         return requests.offer({ kind: "stream", handler, schema: options?.schema })
       }),

@@ -11,7 +11,7 @@ import { OwnCaller } from "../calls/OwnCaller.ts"
 import { routeCalls } from "../calls/routeCalls.ts"
 import { shardOfKey } from "../core/shardOfKey.ts"
 import { drainShards, leaveShards } from "../host/leaveShards.ts"
-import type { HandlerTotal, StopGroup } from "../host/runningHandlers.ts"
+import type { StopGroup } from "../host/runningHandlers.ts"
 import type { ExplainedShard } from "../model/shardReports.ts"
 import { ShardsOptions } from "../model/ShardsOptions.ts"
 import type { ShardAccount, ShardOwner, ShardsService } from "../model/ShardsService.ts"
@@ -35,9 +35,8 @@ export class ClusterShards extends Context.Service<
     readonly accepted: Effect.Effect<void>
     /** Whether this process is draining or stopping. */
     readonly isWithdrawing: () => boolean
-    readonly handlers: HandlerTotal
     /** Does now what closing the scope would do first. Between the handover and the end of calls it waits for `linger`. */
-    readonly leave: (linger: Effect.Effect<void>, group?: StopGroup) => Effect.Effect<void>
+    readonly leave: (linger: Effect.Effect<void>) => Effect.Effect<void>
   }
 >()("@coterie/rebalancer/shards/clusterShards") {
   static readonly layer = <State, R, R2>(options: Input<State, R, R2>) =>

@@ -4,17 +4,11 @@
  */
 import { Effect, Latch } from "effect"
 
-import type { HandlerTotal, StopGroup } from "../host/runningHandlers.ts"
+const handovers = new Set<{ readonly name: string; readonly ended: Latch.Latch }>()
 
-const handovers = new Set<{
-  readonly name: string
-  readonly handlers: HandlerTotal | undefined
-  readonly ended: Latch.Latch
-}>()
-
-/** Notes that the shards of this name have begun to stop. They have no `handlers` if they never started. */
-export const beginHandover = (name: string, handlers: HandlerTotal | undefined) => {
-  const own = { name, handlers, ended: Latch.makeUnsafe() }
+/** Notes that the shards of this name have begun to stop. */
+export const beginHandover = (name: string) => {
+  const own = { name, ended: Latch.makeUnsafe() }
   handovers.add(own)
   const end = Effect.sync(() => {
     handovers.delete(own)
@@ -25,11 +19,8 @@ export const beginHandover = (name: string, handlers: HandlerTotal | undefined) 
       discard: true
     })
   )
-  const group: StopGroup = () =>
-    [...handovers].flatMap((other) => (other === own || other.name !== name ? (other.handlers ?? []) : []))
   return {
     end,
-    group,
     /** Ends this handover, and waits for those of other names that are under way. */
     awaitOthers: Effect.andThen(end, others)
   }

@@ -5,7 +5,7 @@ import { keepRunning } from "@coterie/membership/keepRunning"
 import { OptionInvalid } from "@coterie/membership/options"
 import { Effect, FiberHandle, Option } from "effect"
 
-import { type JoinedKind, KindSupervisor } from "../node/KindSupervisor.ts"
+import type { JoinedKind, KindSupervisor } from "../node/KindSupervisor.ts"
 import { nodeShards } from "../node/nodeShards.ts"
 import { timingOf } from "../node/timingOf.ts"
 import { type ClusterPlace, intervalOf, leaseOf } from "./bootstrap.ts"
@@ -63,7 +63,7 @@ export const superviseKinds = Effect.fnUntraced(function* (options: ClusterPlace
   // A coordinator first finishes the moves that it has begun. A kind that leaves has waited for that already.
   const { mayStop } = yield* nodeShards(yield* timingOf({ interval }))
   yield* Effect.addFinalizer(() => (hasHadKinds ? Effect.void : closingTimeout(leaseOf(options))(mayStop)))
-  return KindSupervisor.of({ interval, admit })
+  return { interval, admit } satisfies KindSupervisor["Service"]
 })
 
 /** Stands aside in the cluster's scope, which outlives the kinds. */

@@ -56,14 +56,14 @@ export const streamHandler =
 /** A handler whose streams run with these services, in the trace of their reader. */
 export const effectStreamHandler =
   <R>(
-    generate: (asked: ShardSubscription<unknown, unknown>) => Stream.Stream<unknown, unknown, R>,
+    generate: (asked: StreamCall<unknown, unknown>) => Stream.Stream<unknown, unknown, R>,
     services: Context.Context<R>,
     readsNotes: boolean,
     operation = "stream"
   ): Handler =>
   (asked, run) => {
     const { name, span } = run.attempt
-    const iterate = (call: ShardSubscription<unknown, unknown>) =>
+    const iterate = (call: StreamCall<unknown, unknown>) =>
       Stream.toAsyncIterableWith(
         Stream.withSpan(generate(call), `${name}.${operation}`, handlerSpanOptions(span)),
         services

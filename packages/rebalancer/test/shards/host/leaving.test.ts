@@ -1,7 +1,7 @@
 /** What becomes of calls and handlers when their shard moves. */
 import { TestCluster } from "@coterie/election/testing"
 import { assert, describe, it } from "@effect/vitest"
-import { Clock, Duration, Effect, Fiber, Logger, Schedule, Stream } from "effect"
+import { Clock, Duration, Effect, Fiber, FiberSet, Logger, Schedule, Stream } from "effect"
 
 import { ShardKind, shardOfKey } from "../../../src/index.ts"
 
@@ -116,6 +116,33 @@ describe("a leaving shard", () => {
     })
   )
 
+  it.effect.each([
+    ["sleep", () => [3000]],
+    ["wait for another shard", (there) => [[there[1], [2200]]]],
+    ["sleep, and then call it back", (there, here) => [3000, [there[1], [[here[1], []]]]]]
+  ])("moves in time under a steady load of handlers that %s for seconds", ([, request]) =>
+    quietly(function* () {
+      const { cluster, drain, here, send, there } = yield* start(serve())
+      const tree = Steps.call(there[0], [[here[0], request(there, here), patiently]], patiently)
+      yield* send(Effect.repeat(Effect.forkScoped(tree), Schedule.spaced(300)))
+      yield* cluster.advance("4 seconds")
+      assert.isBelow(yield* drain, 4700)
+    })
+  )
+
+  it.effect("takes the late call of a worker for which a handler has been waiting", () =>
+    quietly(function* () {
+      const run = Effect.fnUntraced(function* () {
+        const inWorker = yield* FiberSet.makeRuntime()
+        yield* Steps.answer(({ question }) => Fiber.join(inWorker(perform(question))))
+      })
+      const { drain, here, join, send } = yield* start(run)
+      const call = yield* send(Steps.call(here[0], [1500, [here[1], []]], patiently))
+      assert.isBelow(yield* drain, 3200)
+      yield* join(call)
+    })
+  )
+
   it.effect("is not held up by its own workers", () =>
     quietly(function* () {
       const keys = Array.from({ length: 60 }, (_, index) => `k${index}`)
@@ -155,12 +182,21 @@ describe("the next owner of a shard", () => {
 
   it.effect("starts after a stream's finalizers", () =>
     quietly(function* () {
-      const { cluster, drain, events, here, send } = yield* startWatched(Effect.sleep("1 second"))
+      const { cluster, drain, events, here, send } = yield* startWatched(Effect.sleep(500))
       yield* send(Stream.runDrain(Steps.subscribe(here[0], null)))
       yield* cluster.advance(200)
       yield* drain
       yield* cluster.until(Effect.sync(() => events.length === 2))
       assert.deepStrictEqual(events, ["cleaned up", "started"])
+    })
+  )
+
+  it.effect("waits only briefly for a stream that does not close", () =>
+    quietly(function* () {
+      const { cluster, drain, here, send } = yield* startWatched(Effect.sleep("30 seconds"))
+      yield* send(Stream.runDrain(Steps.subscribe(here[0], null)))
+      yield* cluster.advance(200)
+      assert.isBelow(yield* drain, 2000)
     })
   )
 

@@ -92,11 +92,11 @@ const clusterVersionAt = (access: Access, url: string) =>
 /** What the quota counts. The file is longer, because it grows by up to 16 MiB ahead of the data. */
 const countSize = (access: Access, url: string): Effect.Effect<CountedSize, string> =>
   Effect.map(askReplica(access, `${url}/metrics`), (response) => {
-    const gauge = (name: string) => gaugeOf(response?.body ?? "", name)
-    const bytes = gauge("etcd_mvcc_db_total_size_in_bytes")
+    const sample = (name: string) => gaugeOf(response?.body ?? "", name)
+    const bytes = sample("etcd_mvcc_db_total_size_in_bytes")
     const log = {
-      applied: gauge("etcd_server_proposals_applied_total"),
-      committed: gauge("etcd_server_proposals_committed_total")
+      applied: sample("etcd_server_proposals_applied_total"),
+      committed: sample("etcd_server_proposals_committed_total")
     }
     return bytes > 0 ? { bytes, log } : {}
   })
