@@ -204,6 +204,26 @@ describe("a test cluster", () => {
       })
   )
 
+  it.effect("stops a node although one of its detached fibers does not end", () =>
+    Effect.gen(function* () {
+      let ticks = 0
+      const stubborn = Effect.uninterruptible(
+        Effect.forever(
+          Effect.delay(
+            Effect.sync(() => ticks++),
+            "1 second"
+          )
+        )
+      )
+      const cluster = yield* TestCluster.make({ layer: () => Layer.empty })
+      yield* cluster.run("a", Effect.forkDetach(stubborn, { startImmediately: true }))
+      yield* cluster.stop("a")
+      const atStop = ticks
+      yield* cluster.advance("5 seconds")
+      assert.strictEqual(ticks, atStop)
+    })
+  )
+
   it.effect("ends a run's work when the run is interrupted, or its caller's scope closes", () =>
     quietly(function* () {
       const cluster = yield* TestCluster.make({ layer })

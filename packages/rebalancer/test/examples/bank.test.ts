@@ -5,7 +5,8 @@ import { Effect } from "effect"
 import { memoryLedger } from "../../../../examples/bank/memoryLedger.ts"
 import { Accounts, bank, Insufficient, patiently, Transfers } from "../../../../examples/bank/service.ts"
 
-const send = (id: string, amount: number) => Transfers.client(id, patiently).Send({ from: "ann", to: "bob", amount }) // safe to repeat
+const annToBob = { from: "ann", to: "bob" }
+const send = (id: string, amount: number) => Transfers.client(id, patiently).Send({ ...annToBob, amount })
 const balances = Effect.forEach(["ann", "bob"], (name) => Accounts.client(name, patiently).Balance())
 
 it.effect("a transfer happens once, through a crash and a partition", () =>

@@ -50,10 +50,16 @@ export const makeHaltableRuntime = Effect.gen(function* () {
       Context.add(Clock.Clock, clock),
       Context.add(CurrentSupervisor, supervisor)
     ),
-    /** Interrupts the node's fibers, also those that their finalizers start, and waits until none is left. */
+    /**
+     * Interrupts the node's fibers, also those that their finalizers start. A process would not wait for them at all,
+     * so those that hang are halted.
+     */
     interruptAll: Effect.gen(function* () {
       while (fibers.size > 0) yield* Fiber.interruptAll([...fibers])
-    }),
+    }).pipe(
+      Effect.interruptible,
+      Effect.timeoutOrElse({ duration: "10 seconds", orElse: () => Effect.sync(() => void (held ??= [])) })
+    ),
     halt: (): void => void (held ??= []),
     /** Interrupts the halted fibers first, so that they go on with their finalizers and not with their work. */
     resume: (): void => {
