@@ -33,6 +33,7 @@ const listed = [
   ["What `testShards` returns", "rebalancer/src/testShards.ts", "TestShards", "members"],
   ["`ShardKind.make`", "rebalancer/src/shards/kinds/Messages.ts", "ShardKindOptions"],
   ["`ShardCluster`", "rebalancer/src/ShardCluster.ts", "ShardClusterOptions"],
+  ["`entities` of a kind", "rebalancer/src/shards/kinds/entities/Methods.ts", "EntityOptions"],
   ["`Shards`", "rebalancer/src/shards/node/layerOptions.ts", "ShardsOptionsInput"],
 
   ["`openReads`", "locality/src/openReads.ts", "OpenReadsOptions"],

@@ -181,6 +181,15 @@ describe("an entity is closed", () => {
     })
   )
 
+  it.effect("never for being idle, if that time is infinite", () =>
+    Effect.gen(function* () {
+      const { ask, cluster } = yield* start({ idle: "Infinity" })
+      yield* ask(ann.Get())
+      yield* cluster.advance("70 seconds")
+      assert.strictEqual(yield* ask(ann.Get()), 1)
+    })
+  )
+
   it.effect("only after its last stream", () =>
     Effect.gen(function* () {
       const { ask, events, until } = yield* start({ idle: "1 second" })
@@ -350,7 +359,7 @@ describe("a handler whose caller has given up", () => {
 
   it.effect("is interrupted after handOver, and its entity is replaced", () =>
     Effect.gen(function* () {
-      const { ask, begin, events, failureOf } = yield* start({ steps: { write: Effect.never } })
+      const { ask, begin, events, failureOf, logged } = yield* start({ steps: { write: Effect.never } })
       const reading = yield* begin(items(2))
       yield* failureOf(impatient.Do({ step: "write" }))
       const before = yield* Clock.currentTimeMillis
@@ -358,6 +367,7 @@ describe("a handler whose caller has given up", () => {
       assert.approximately((yield* Clock.currentTimeMillis) - before, 10_000, 500)
       assert.deepStrictEqual(yield* reading, [1, 2])
       assert.deepStrictEqual(events, ["build 1", "begin write", "interrupted write", "closed 1", "build 2"])
+      assert.isTrue(logged.some((line) => line.includes("a handler failed")))
     })
   )
 })

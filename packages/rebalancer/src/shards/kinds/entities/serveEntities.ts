@@ -1,7 +1,7 @@
 /** The owner's side of a kind with `rpcs`: it runs each call and each stream at the entity of its key. */
 import { type Alarm, makeAlarm } from "@coterie/membership/alarm"
 import { checkLayerOptions, duration, timeProblem } from "@coterie/membership/options"
-import { Clock, type Context, Duration, Effect, Function, Predicate, Schema, type Scope, Stream } from "effect"
+import { Cause, Clock, type Context, Duration, Effect, Function, Predicate, Schema, type Scope, Stream } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
 
 import type { NoAnswer } from "../../calls/Attempt.ts"
@@ -118,6 +118,9 @@ const startCall =
       answer: (value) => end(() => run.answer(value)),
       fail: (thrown) => {
         if (isDefect(thrown)) table.close(entity)
+        // Nobody else hears of it if the caller has given up.
+        if (isDefect(thrown) && limit !== undefined)
+          run.count(Cause.fail(isInterrupted ? "it outlasted its caller by handOver" : asAnnotated(thrown).value))
         end(() => (isInterrupted ? run.end(overdue) : run.fail(thrown)))
       }
     })
