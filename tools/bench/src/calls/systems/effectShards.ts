@@ -1,10 +1,10 @@
-/** Coterie's APIs for Effect, on the cluster that `runShards` would make. */
+/** Coterie's APIs for Effect, on a `ShardCluster`. */
 import { join } from "node:path"
 
 import type { Election } from "@coterie/election"
 import type { Membership, PeerCalls } from "@coterie/membership"
 import { ShardCalls, ShardKind, Shards } from "@coterie/rebalancer"
-import { bootstrap, RunOptions } from "@coterie/rebalancer/-/src/shards/run/bootstrap.ts"
+import { ShardCluster } from "@coterie/rebalancer/ShardCluster"
 import { Effect, Layer, Logger, ManagedRuntime } from "effect"
 import { RpcGroup } from "effect/rpc"
 
@@ -24,7 +24,7 @@ interface Api<A> {
 
 const systemOf = <A>({ call, caller, owner, ready }: Api<A>): CallSystem => {
   const start = async (layer: Hosted<A>, { folder }: Place) => {
-    const cluster = bootstrap(RunOptions.make({ ...space, store: `sqlite:${join(folder, "shards.db")}` }))
+    const cluster = ShardCluster.layer({ name: space.name, store: `sqlite:${join(folder, "shards.db")}` })
     const runtime = ManagedRuntime.make(layer.pipe(Layer.provide(cluster), Layer.provide(Logger.layer([]))))
     await runtime.runPromise(ready)
     return runtime
