@@ -1,6 +1,7 @@
 import { type ChildProcess, spawn } from "node:child_process"
 import { once } from "node:events"
 
+import { locateCommand } from "@coterie/tools-engines"
 import { afterAll, assert, describe, it } from "vitest"
 
 import { processCost, processTree } from "../../src/failover/processCost.ts"
@@ -33,7 +34,7 @@ server.listen(0, "127.0.0.1", () => {
   setInterval(() => socket.write(Buffer.alloc(100)), 100)
 })`
 
-describe.skipIf(process.platform !== "linux")("processCost", () => {
+describe.skipIf(process.platform !== "linux" || locateCommand("ss") === undefined)("processCost", () => {
   it("tells who works from who rests, and counts messages and bytes of connections", async () => {
     const [works, waits] = await Promise.all([run("for (;;) {}"), run("setInterval(() => {}, 1000)")])
     const [busy, rests] = await Promise.all([processCost([works], 1), processCost([waits], 1)])
