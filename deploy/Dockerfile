@@ -6,14 +6,16 @@
 FROM node:24-slim AS packed
 WORKDIR /source
 COPY . .
-RUN npm ci && npm run build
+RUN npm ci && npm run build -- --exclude '@coterie/tools-*'
 RUN mkdir /packed && npm pack --include-workspace-root --workspace packages --pack-destination /packed
 
 # examples/tenants.ts, as a pattern for a program of your own.
 FROM node:24-slim AS tenants
 WORKDIR /app
 COPY --from=packed /packed/coterie-membership-*.tgz /packed/coterie-election-*.tgz /packed/coterie-rebalancer-*.tgz ./
-RUN npm init --yes && npm pkg set type=module && npm install --ignore-scripts ./*.tgz effect@4 pino@10 zod@4
+# The caches of npm stay in a temporary mount, and out of the image.
+ARG npm_config_cache=/tmp/npm
+RUN --mount=type=tmpfs,target=/tmp npm init --yes && npm pkg set type=module && npm install --ignore-scripts ./*.tgz effect@4 pino@10 zod@4
 COPY examples/tenants.ts ./
 USER 1000:1000
 # Without a shell or npm in between, so that the program gets SIGTERM.
@@ -23,7 +25,8 @@ ENTRYPOINT ["node", "/app/tenants.ts"]
 FROM node:24-slim AS agent
 WORKDIR /app
 COPY --from=packed /packed/coterie-[0-9]*.tgz ./
-RUN npm init --yes && npm install --ignore-scripts ./*.tgz
+ARG npm_config_cache=/tmp/npm
+RUN --mount=type=tmpfs,target=/tmp npm init --yes && npm install --ignore-scripts ./*.tgz
 ENV PATH=/app/node_modules/.bin:$PATH
 ENV XDG_CACHE_HOME=/tmp
 USER 1000:1000

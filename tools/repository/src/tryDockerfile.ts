@@ -46,6 +46,7 @@ const build = (stage: string, packed: string): Image => {
   const image: Image = { folder, environment, entryPoint: [], command: [] }
   const stages = read("deploy/Dockerfile")
     .replaceAll("/app", folder)
+    .replaceAll(/--mount=\S+ /g, "")
     .split(/^FROM /m)
   const [, ...lines] = stages.find((one) => one.includes(` AS ${stage}\n`))?.split("\n") ?? []
   for (const line of lines.filter((one) => /^[^#]/.test(one))) follow(line, image, packed)
@@ -62,7 +63,7 @@ const follow = (line: string, image: Image, packed: string): void => {
   else if (instruction === "ENV") {
     const [name = "", value = ""] = rest.split("=")
     image.environment[name] = value.replace("$PATH", image.environment["PATH"] ?? "")
-  } else if (instruction !== "USER" && line !== `WORKDIR ${image.folder}`)
+  } else if (!["ARG", "USER"].includes(instruction) && line !== `WORKDIR ${image.folder}`)
     throw new Error(`deploy/Dockerfile: this trial does not know ${line}`)
 }
 
