@@ -114,7 +114,7 @@ describe.skipIf(!hasEngines)("the packed packages", () => {
       }
 
       it("run the README's election", async () => {
-        await start(runtime, [election], emptyFolder()).says(/I lead/)
+        assert.isOk(await start(runtime, [election], emptyFolder()).says(/I lead/))
       })
 
       it("run the README's entities", async () => {

@@ -85,7 +85,7 @@ it.effect.each(Array.from({ length: seeds }, (_, index) => index + 1))(
       yield* cluster.advance("25 seconds")
       yield* cluster.until(Effect.map(ledger.unfinished, ({ length }) => length === 0))
 
-      const accounts = yield* Effect.forEach(names, ledger.entries)
+      const accounts = yield* Effect.forEach(names, (name) => ledger.entries(name))
       const booked = new Map(accounts.flat().map(({ amount, id }) => [id, amount]))
       const balances = accounts.map((entries) =>
         entries.reduce((balance, { amount }) => (assert.isAtLeast(balance + amount, 0), balance + amount), 0)

@@ -52,7 +52,6 @@ export const callsReport = async ({ firstSeed, runs, ...options }: CallsRuns) =>
   let firstFailure: { readonly seed: number; readonly message: string } | undefined
   for (let seed = firstSeed; seed < firstSeed + runs; seed++) {
     const scenario = drawScenario(seed)
-    // oxlint-disable-next-line eslint/no-await-in-loop -- Each run has the process to itself.
     const { failures, millis } = await runCalls(scenario, options)
     sum.trees += millis.length
     sum.failed += failures.length

@@ -37,7 +37,7 @@ const patiently = { timeout: "60 seconds" } as const
 
 const workerPauseMillis = 200
 
-type Call = (tree: CallTree) => Effect.Effect<unknown, ShardCallFailed, never>
+type Call = (tree: CallTree) => Effect.Effect<unknown, ShardCallFailed>
 
 /** Starts the workers and finalizers of one shard, and returns its handler. */
 const startShard = Effect.fnUntraced(function* (
@@ -46,7 +46,7 @@ const startShard = Effect.fnUntraced(function* (
   { kind, shard }: { readonly kind: number; readonly shard: number }
 ) {
   const callLeaf = (at: number, key: string) =>
-    Effect.catch(call(leafAt(at, key)), (failure) => Effect.sync(() => onFailure(failure)))
+    call(leafAt(at, key)).pipe(Effect.catch((failure) => Effect.sync(() => onFailure(failure))))
   // Only to the next kind: two finalizers that call each other's shards would wait for each other.
   if (scenario.hasFinalizers && kind + 1 < kindCount) yield* Effect.addFinalizer(() => callLeaf(kind + 1, `${shard}`))
   if (scenario.hasWorkers) {
@@ -118,12 +118,13 @@ const withEntities: NodeLayer = (options) => {
   return Layer.provide(Layer.effect(TreeService, service), ShardKind.merge(...layers))
 }
 
+const keyOf = ({ key, kind }: CallTree) => `${kind}-${key}`
+
 /**
  * The code of `runShards`, on the test cluster's membership and election. `run`'s own `call` reaches only shards of its
  * own name, so one name holds the keys of all kinds, and no finalizer calls.
  */
 const withPromises: NodeLayer = (options) => {
-  const keyOf = ({ key, kind }: CallTree) => `${kind}-${key}`
   const scenario = { ...options.scenario, hasFinalizers: false }
   const shards = Effect.map(Effect.context(), (context) => {
     const runPromise = Effect.runPromiseWith(context)
@@ -155,7 +156,7 @@ const withPromises: NodeLayer = (options) => {
   return Layer.provide(Layer.effect(TreeService, service), Layer.unwrap(shards))
 }
 
-// oxlint-disable-next-line typescript/no-unsafe-type-assertion -- A call rejects with nothing else.
+/** A call rejects with nothing else. */
 const asFailure = (thrown: unknown) => thrown as ShardCallFailed
 
 /** A node's layer, by the API that it is written with. */

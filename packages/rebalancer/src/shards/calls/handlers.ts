@@ -6,7 +6,7 @@ import type { ShardCall, ShardQuestion } from "../model/ShardLease.ts"
 import type { Attempt, NoAnswer } from "./Attempt.ts"
 import { CallOrigin } from "./CallOrigin.ts"
 import { type Account, switchAccount } from "./computeTime.ts"
-import { HeldKey } from "./HeldKey.ts"
+import { HeldKey, heldKeys } from "./HeldKey.ts"
 import { handlerSpanOptions, hasTracer } from "./spans.ts"
 import { describeThrown } from "./values.ts"
 
@@ -74,10 +74,10 @@ const typed = <Question>(asked: ShardQuestion<unknown>) => asked as ShardQuestio
 /** A handler that may return a promise. Aborting it fires its `signal`. */
 export const promiseHandler =
   <Question>(handle: (call: ShardCall<Question>) => unknown): Handler =>
-  (asked, { answer, fail }) => {
+  (asked, { answer, fail, held }) => {
     const call = new PromiseCall(typed<Question>(asked))
     try {
-      const result = handle(call)
+      const result = held === undefined ? handle(call) : heldKeys.run(held, handle, call)
       if (Predicate.isPromiseLike(result)) void Promise.resolve(result).then(answer, fail)
       else answer(result)
     } catch (thrown) {

@@ -7,7 +7,6 @@ import { makeAlarm } from "@coterie/membership/alarm"
 import { type NoAnswer, notMine } from "./Attempt.ts"
 import { switchAccount } from "./computeTime.ts"
 import type { Abort, Handler, HandlerRun } from "./handlers.ts"
-import { heldKeys } from "./HeldKey.ts"
 
 const busy: NoAnswer = { _tag: "Retry", code: "overloaded", detail: "earlier calls of its key had not ended" }
 
@@ -63,7 +62,7 @@ const holdKey = (run: HandlerRun, release: () => void, handle: (run: HandlerRun)
       finish(value)
     }
   const { answer, end, fail } = run
-  return heldKeys.run(held, handle, {
+  return handle({
     ...run,
     held,
     answer: releasing(answer),

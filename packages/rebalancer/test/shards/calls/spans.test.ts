@@ -5,7 +5,7 @@ import { Context, Effect, Layer, Option, References, Stream, Tracer } from "effe
 import { ShardKind } from "../../../src/index.ts"
 
 const Rooms = ShardKind.make({ name: "rooms", shards: 3 })
-const keys = [..."abcdefgh"]
+const keys = "a b c d e f g h".split(" ")
 
 const start = Effect.fnUntraced(function* () {
   const spans = []

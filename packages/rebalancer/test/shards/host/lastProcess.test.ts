@@ -7,7 +7,7 @@ import { ShardKind, ShardLease } from "../../../src/index.ts"
 import { testShards } from "../../../src/testShards.ts"
 
 const Users = ShardKind.make({ name: "users", shards: 4 })
-const Rooms = ShardKind.make({ name: "rooms", shards: 4 })
+const Rooms = ShardKind.make({ name: "rooms", shards: 4, request: ShardKind.unchecked<string>() })
 const quietly = (test) => Effect.gen(test).pipe(Effect.scoped, Effect.provide(Logger.layer([])))
 
 describe.each(["layer", "layerLocal"])("in the last process, with %s", (layer) => {
@@ -44,10 +44,10 @@ describe.each(["layer", "layerLocal"])("in the last process, with %s", (layer) =
 
   it.effect("`leaving` fires first, and neither a long poll nor a worker holds up the stop", () =>
     quietly(function* () {
-      const worker = Effect.repeat(Effect.forkScoped(Effect.ignore(Rooms.call("hall", null))), Schedule.spaced(50))
+      const worker = Effect.repeat(Effect.forkScoped(Effect.ignore(Rooms.call("hall", "worker"))), Schedule.spaced(50))
       const { exits, millis } = yield* stopDuring({
         users: Effect.andThen(
-          Users.answer(() => Effect.andThen(ShardLease.leaving, Rooms.call("hall", null))),
+          Users.answer(() => Effect.andThen(ShardLease.leaving, Rooms.call("hall", "poll"))),
           Effect.forkScoped(worker)
         ),
         rooms: Rooms.answer(() => Effect.as(Effect.sleep(200), "no news")),
@@ -91,7 +91,7 @@ it("when all hosts of testShards stop, a running handler still reaches the other
         return Promise.all(question.map((other) => call(other, null)))
       })
   })
-  const keys = [..."abcdefgh"]
+  const keys = "a b c d e f g h".split(" ")
   const answer = cluster.hosts[0].call("first", keys)
   await started.promise
   await cluster.stop()

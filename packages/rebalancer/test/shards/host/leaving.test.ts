@@ -43,6 +43,9 @@ const start = Effect.fnUntraced(function* (run, options = {}) {
 
 const serve = (options?) => () => Steps.answer(({ question }) => perform(question), options)
 
+const keepCalling = (key) =>
+  Effect.repeat(Effect.forkScoped(Effect.ignore(Steps.call(key, [300]))), Schedule.spaced(50))
+
 describe("a leaving shard", () => {
   it.effect("takes a call that comes back to it through another process", () =>
     quietly(function* () {
@@ -97,9 +100,6 @@ describe("a leaving shard", () => {
     })
   )
 
-  const keepCalling = (key) =>
-    Effect.repeat(Effect.forkScoped(Effect.ignore(Steps.call(key, [300]))), Schedule.spaced(50))
-
   it.effect.each([
     ["handlers elsewhere", (key) => perform([[key, [300]]]), true],
     ["a fiber that has outlived its handler", (key) => Effect.as(Effect.forkScoped(keepCalling(key)), null), false]
@@ -109,8 +109,8 @@ describe("a leaving shard", () => {
       const { cluster, drain, here, send, there } = yield* start(run)
       // So deep that the handler's calls all have one label.
       const deep = Array.from({ length: 20 }).reduce((request) => [[there[0], request]], here[0])
-      const call = Effect.forkScoped(Steps.call(there[0], isRepeated ? here[0] : deep))
-      yield* send(isRepeated ? Effect.repeat(call, Schedule.spaced(50)) : call)
+      const call = Effect.forkScoped(Steps.call(there[0], isRepeated === true ? here[0] : deep))
+      yield* send(isRepeated === true ? Effect.repeat(call, Schedule.spaced(50)) : call)
       yield* cluster.advance("1 second")
       assert.isBelow(yield* drain, 1500)
     })
@@ -215,13 +215,15 @@ describe("the next owner of a shard", () => {
   )
 })
 
+/** Responds with the time for which the shard has been running. */
+const answerAge = () =>
+  Effect.flatMap(Clock.currentTimeMillis, (startMillis) =>
+    Steps.answer(() => Effect.map(Clock.currentTimeMillis, (nowMillis) => nowMillis - startMillis))
+  )
+
 it.effect("a call that waits for a connection to a dead owner goes to the next owner as soon as there is one", () =>
   quietly(function* () {
-    const run = () =>
-      Effect.flatMap(Clock.currentTimeMillis, (startMillis) =>
-        Steps.answer(() => Effect.map(Clock.currentTimeMillis, (nowMillis) => nowMillis - startMillis))
-      )
-    const { cluster, here, join, leaver, send } = yield* start(run)
+    const { cluster, here, join, leaver, send } = yield* start(answerAge)
     yield* cluster.crash(leaver)
     // One of them begins to connect shortly before the failover.
     const calls = yield* send(

@@ -5,9 +5,10 @@ import { TestClock } from "effect/testing"
 import { ShardLease } from "../../../src/index.ts"
 import { makeShardWork } from "../../../src/shards/host/shardWork.ts"
 
+const run = () => ShardLease.use((lease) => lease.answer(() => Effect.uninterruptible(Effect.never)))
+
 it.effect.each(["handOver", "cut"])("a handler that outlasts its shard's %s no longer delays a later stop", (end) =>
   Effect.gen(function* () {
-    const run = () => ShardLease.use((lease) => lease.answer(() => Effect.uninterruptible(Effect.never)))
     const work = yield* makeShardWork("rooms", run, Duration.seconds(10))
     yield* work.start({ shard: 0, token: 1, leftMillis: () => Infinity })
     yield* Effect.yieldNow
