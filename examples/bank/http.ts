@@ -41,7 +41,9 @@ const routes = Layer.mergeAll(
   )
 )
 
+// The shards move only after the server has closed, so it must not wait long for a client.
+const server = (port: number) =>
+  NodeHttpServer.layer(createServer, { host: "127.0.0.1", port, gracefulShutdownTimeout: "5 seconds" })
+
 export const http = (port: number) =>
-  HttpRouter.serve(routes, { disableLogger: true }).pipe(
-    Layer.provide(NodeHttpServer.layer(createServer, { host: "127.0.0.1", port }))
-  )
+  HttpRouter.serve(routes, { disableLogger: true }).pipe(Layer.provide(server(port)))
