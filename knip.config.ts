@@ -41,6 +41,7 @@ export default {
       ignoreDependencies: ["postject"],
       ignoreBinaries: [
         "bwrap",
+        "chattr",
         "script",
         "unshare",
         "fsfreeze",
@@ -55,6 +56,11 @@ export default {
     },
     "packages/locality": { entry: [...oldSources("locality")], project: ["src/**/*.ts", "test/**/*.ts"] },
     "tools/*": { entry: ["src/*.ts"], project: ["**/*.ts"] },
+    "tools/repository": {
+      entry: ["src/*.ts"],
+      ignoreBinaries: ["umount", "unshare", "wine", "wineserver"],
+      project: ["**/*.ts"]
+    },
     "tools/bench": {
       entry: [
         "src/*.ts",
@@ -81,7 +87,7 @@ export default {
         "src/valkey/agent.ts"
       ],
       ignoreDependencies: ["redlock"],
-      ignoreBinaries: ["fallocate", "ip", "mount", "ss", "unshare"],
+      ignoreBinaries: ["fallocate", "ip", "mount", "ss", "umount", "unshare"],
       project: ["**/*.ts"]
     }
   }

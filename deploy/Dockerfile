@@ -13,9 +13,10 @@ RUN mkdir /packed && npm pack --include-workspace-root --workspace packages --pa
 FROM node:24-slim AS tenants
 WORKDIR /app
 COPY --from=packed /packed/coterie-membership-*.tgz /packed/coterie-election-*.tgz /packed/coterie-rebalancer-*.tgz ./
-# The caches of npm stay in a temporary mount, and out of the image.
-ARG npm_config_cache=/tmp/npm
-RUN --mount=type=tmpfs,target=/tmp npm init --yes && npm pkg set type=module && npm install --ignore-scripts ./*.tgz effect@4 pino@10 zod@4
+# No cache of npm stays in the image.
+ARG npm_config_cache=/app/.npm
+ARG NODE_DISABLE_COMPILE_CACHE=1
+RUN npm init --yes && npm pkg set type=module && npm install --ignore-scripts ./*.tgz effect@4 pino@10 zod@4 && rm -rf .npm
 COPY examples/tenants.ts ./
 USER 1000:1000
 # Without a shell or npm in between, so that the program gets SIGTERM.
@@ -25,8 +26,9 @@ ENTRYPOINT ["node", "/app/tenants.ts"]
 FROM node:24-slim AS agent
 WORKDIR /app
 COPY --from=packed /packed/coterie-[0-9]*.tgz ./
-ARG npm_config_cache=/tmp/npm
-RUN --mount=type=tmpfs,target=/tmp npm init --yes && npm install --ignore-scripts ./*.tgz
+ARG npm_config_cache=/app/.npm
+ARG NODE_DISABLE_COMPILE_CACHE=1
+RUN npm init --yes && npm install --ignore-scripts ./*.tgz && rm -rf .npm
 ENV PATH=/app/node_modules/.bin:$PATH
 ENV XDG_CACHE_HOME=/tmp
 USER 1000:1000

@@ -46,7 +46,6 @@ const build = (stage: string, packed: string): Image => {
   const image: Image = { folder, environment, entryPoint: [], command: [] }
   const stages = read("deploy/Dockerfile")
     .replaceAll("/app", folder)
-    .replaceAll(/--mount=\S+ /g, "")
     .split(/^FROM /m)
   const [, ...lines] = stages.find((one) => one.includes(` AS ${stage}\n`))?.split("\n") ?? []
   for (const line of lines.filter((one) => /^[^#]/.test(one))) follow(line, image, packed)
