@@ -1,5 +1,5 @@
 /** What the types of entities accept and refuse. `packages:try` compiles this file against the packed types. */
-// @effect-diagnostics missingEffectContext:off missingEffectError:off
+// @effect-diagnostics missingEffectContext:off missingEffectError:off missingLayerContext:off
 import { type ShardCallFailed, ShardKind, ShardLease, type ShardsOf } from "@coterie/rebalancer"
 import { Console, Context, Effect, Layer, Schema, Stream, SubscriptionRef } from "effect"
 import { Rpc, RpcGroup } from "effect/rpc"

@@ -1,4 +1,5 @@
 /** The guide's bank under seeded crashes, partitions and deploys, on a database that is slow and loses replies. */
+// @effect-diagnostics effectFnImplicitAny:off
 import { TestCluster } from "@coterie/election/testing"
 import { assert, it } from "@effect/vitest"
 import { Effect, Exit, Layer, Logger, Random, Schedule } from "effect"

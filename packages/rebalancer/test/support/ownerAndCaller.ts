@@ -1,3 +1,4 @@
+// @effect-diagnostics effectFnImplicitAny:off
 import { TestCluster } from "@coterie/election/testing"
 import { Effect } from "effect"
 

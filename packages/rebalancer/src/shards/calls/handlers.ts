@@ -3,6 +3,7 @@ import type { NodeId } from "@coterie/membership"
 import { Cause, type Clock, Context, Data, Effect, Exit, Predicate, Tracer } from "effect"
 
 import type { ShardCall, ShardQuestion } from "../model/ShardLease.ts"
+import { Annotated } from "./Annotated.ts"
 import type { Attempt, NoAnswer } from "./Attempt.ts"
 import { CallOrigin } from "./CallOrigin.ts"
 import { type Account, switchAccount } from "./computeTime.ts"
@@ -124,10 +125,14 @@ export const effectHandler = <Question, R>(
         ? Effect.withSpan(handled, `${attempt.name}.${operation}`, handlerSpanOptions(attempt.span))
         : handled
     )
-    fiber.addObserver((exit) => (Exit.isSuccess(exit) ? answer(exit.value) : fail(Cause.squash(exit.cause))))
+    fiber.addObserver((exit) => (Exit.isSuccess(exit) ? answer(exit.value) : fail(thrownBy(exit.cause))))
     return () => fiber.interruptUnsafe()
   }
 }
+
+/** No kind has encoded the end of a fiber that was interrupted. The notes keep it from passing for a declared error. */
+const thrownBy = (cause: Cause.Cause<unknown>): unknown =>
+  Cause.hasInterruptsOnly(cause) ? new Annotated(Cause.squash(cause), false) : Cause.squash(cause)
 
 /** A call is no part of the span in which its handler was registered. */
 export const withoutSpan = <R>(services: Context.Context<R>): Context.Context<R> =>

@@ -1,3 +1,4 @@
+// @effect-diagnostics missingEffectContext:off
 import { TestCluster } from "@coterie/election/testing"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, Option, References, Stream, Tracer } from "effect"

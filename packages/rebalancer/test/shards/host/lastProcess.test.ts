@@ -1,4 +1,5 @@
 /** When the last process stops, no next owner can take the calls that its running handlers make. */
+// @effect-diagnostics effectFnImplicitAny:off
 import { TestCluster } from "@coterie/election/testing"
 import { assert, describe, expect, it } from "@effect/vitest"
 import { Clock, Effect, Exit, Fiber, Logger, Schedule } from "effect"

@@ -1,4 +1,5 @@
 /** What becomes of calls and handlers when their shard moves. */
+// @effect-diagnostics effectFnImplicitAny:off missingEffectContext:off missingEffectError:off
 import { TestCluster } from "@coterie/election/testing"
 import { assert, describe, it } from "@effect/vitest"
 import { Clock, Duration, Effect, Fiber, FiberSet, Logger, Schedule, Stream } from "effect"

@@ -1,3 +1,4 @@
+// @effect-diagnostics missingEffectContext:off
 import { assert, it } from "@effect/vitest"
 import { Duration, Effect, Fiber } from "effect"
 import { TestClock } from "effect/testing"

@@ -1,3 +1,4 @@
+// @effect-diagnostics effectFnImplicitAny:off floatingEffect:off globalErrorInEffectFailure:off missingEffectContext:off missingEffectError:off
 import { TestCluster } from "@coterie/election/testing"
 import { assert, describe, it } from "@effect/vitest"
 import { Clock, Context, Effect, Fiber, Latch, Layer, Logger, Metric, Schema, Stream, Tracer } from "effect"
@@ -290,6 +291,26 @@ describe("an entity's build", () => {
       yield* ask(Effect.timeoutOption(ann.Do({ step: "given up" }), "1 second"))
       assert.strictEqual(yield* ask(ann.Get()), 1)
       assert.deepStrictEqual(events, ["build 1"])
+    })
+  )
+
+  it.effect.each([
+    ["the shard leaves", ({ cluster, owner }) => cluster.stop(owner), 1],
+    ["a handler has died", ({ failureOf }) => failureOf(ann.Do({ step: "die" })), "ownKey"]
+  ])("does not wait in vain for a stream's finalizer that calls its key, when %s", ([, end, outcome]) =>
+    Effect.gen(function* () {
+      const outcomes = []
+      const leave = Effect.match(ann.Get(), {
+        onFailure: ({ code }) => outcomes.push(code),
+        onSuccess: (number) => outcomes.push(number)
+      })
+      const watch = (number) => Stream.ensuring(Stream.never, first(leave)(number))
+      const started = yield* start({ watch, steps: { die: Effect.die("no") } })
+      yield* started.begin(Stream.runDrain(ann.Watch()))
+      yield* started.cluster.advance(200)
+      yield* end(started)
+      yield* started.until("closed 1")
+      assert.deepStrictEqual(outcomes, [outcome])
     })
   )
 

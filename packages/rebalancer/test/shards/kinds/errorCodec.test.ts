@@ -1,3 +1,4 @@
+// @effect-diagnostics globalErrorInEffectFailure:off missingEffectContext:off
 import { assert, describe, it } from "@effect/vitest"
 import { DateTime, Effect, Layer, Logger, Schema, Stream } from "effect"
 import * as fc from "fast-check"
@@ -42,6 +43,20 @@ describe("a handler's failure", () => {
         assert.instanceOf(failure.error, Error)
         assert.deepInclude(failure.error, fields)
       }
+    })
+  )
+
+  it.effect("is not the declared error if the handler's fiber was interrupted", () =>
+    Effect.gen(function* () {
+      const Kind = ShardKind.make({ name: "kind", shards: 1, error: Refused })
+      const interrupted = Effect.withFiber((fiber) =>
+        Effect.andThen(
+          Effect.sync(() => fiber.interruptUnsafe()),
+          Effect.never
+        )
+      )
+      const layer = Layer.provide(Kind.layerLocal({ run: () => Kind.answer(() => interrupted) }), Logger.layer([]))
+      assert.instanceOf(yield* Effect.provide(Effect.flip(Kind.call("key", null)), layer), ShardCallFailed)
     })
   )
 

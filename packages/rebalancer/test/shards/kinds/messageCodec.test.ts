@@ -1,3 +1,4 @@
+// @effect-diagnostics missingEffectContext:off missingReturnYieldStar:off
 import { deserialize, serialize } from "node:v8"
 
 import { assert, describe, it } from "@effect/vitest"

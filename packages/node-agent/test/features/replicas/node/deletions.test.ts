@@ -1,4 +1,5 @@
 /** Each way of deleting a replica leaves a line in the log. */
+// @effect-diagnostics effectFnImplicitAny:off
 import { join } from "node:path"
 
 import { assert, it } from "@effect/vitest"

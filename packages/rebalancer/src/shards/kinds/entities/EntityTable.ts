@@ -7,13 +7,15 @@
  */
 import { monotonicMillisOf } from "@coterie/membership"
 import { type Alarm, makeAlarm } from "@coterie/membership/alarm"
-import { Cause, type Clock, type Context, Effect, Exit, Latch, Metric, Scope } from "effect"
+import { Cause, type Clock, Context, Effect, Exit, Latch, Metric, Scope } from "effect"
 
 import { type NoAnswer, notMine } from "../../calls/Attempt.ts"
 import { switchAccount } from "../../calls/computeTime.ts"
 import { type Abort, effectHandler, type Handler, type HandlerRun } from "../../calls/handlers.ts"
+import { HeldKey } from "../../calls/HeldKey.ts"
 import { describeThrown } from "../../calls/values.ts"
 import type { ShardQuestion } from "../../model/ShardQuestion.ts"
+import { asAnnotated } from "../messageCodec.ts"
 
 export interface Entity<Handlers> {
   readonly key: string
@@ -208,7 +210,7 @@ export class EntityTable<Handlers> {
       ...run,
       held,
       answer: () => ended(() => this.#open(entity)),
-      fail: (thrown) => ended(() => this.#fail(entity, thrown))
+      fail: (thrown) => ended(() => this.#fail(entity, asAnnotated(thrown).value))
     })
     if (entity.state === "building") entity.stoppable = new Set([abort])
   }
@@ -244,7 +246,9 @@ export class EntityTable<Handlers> {
     const finalizers = Scope.closeUnsafe(entity.scope, entity.exit)
     if (finalizers === undefined) return this.#remove(entity)
     const logged = Effect.catchCause(finalizers, (cause) => Effect.logError("a finalizer of an entity failed", cause))
-    Effect.runForkWith(this.#options.services)(logged).addObserver(() => this.#remove(entity))
+    Effect.runForkWith(Context.add(this.#options.services, HeldKey, entity.held))(logged).addObserver(() =>
+      this.#remove(entity)
+    )
   }
 
   #remove({ held, key, waiting }: Entity<Handlers>): void {

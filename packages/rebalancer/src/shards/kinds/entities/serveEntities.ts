@@ -1,16 +1,17 @@
 /** The owner's side of a kind with `rpcs`: it runs each call and each stream at the entity of its key. */
 import { type Alarm, makeAlarm } from "@coterie/membership/alarm"
 import { checkLayerOptions, duration, timeProblem } from "@coterie/membership/options"
-import { Cause, Clock, type Context, Duration, Effect, Function, Predicate, Schema, type Scope, Stream } from "effect"
+import { Cause, Clock, Context, Duration, Effect, Function, Predicate, Schema, type Scope, Stream } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
 
 import type { NoAnswer } from "../../calls/Attempt.ts"
 import { type Abort, effectHandler, type HandlerRun, withoutSpan } from "../../calls/handlers.ts"
+import { HeldKey } from "../../calls/HeldKey.ts"
 import { type KeyQueues, oneAtATime, refuseQueued } from "../../calls/oneAtATime.ts"
 import { describeThrown } from "../../calls/values.ts"
 import { RequestHandler } from "../../host/requestHandler.ts"
 import type { ShardQuestion, ShardSubscription } from "../../model/ShardQuestion.ts"
-import { effectStreamHandler } from "../../streams/streamHandler.ts"
+import { effectStreamHandler, type StreamCall } from "../../streams/streamHandler.ts"
 import { isDefect } from "../errorCodec.ts"
 import { encodeItems, encodeOutcome, standardSchema } from "../kindHandlers.ts"
 import { asAnnotated } from "../messageCodec.ts"
@@ -58,7 +59,7 @@ const serveEntities = Effect.fnUntraced(function* (
     () => Effect.map(table.closeAll, () => served.delete(requests))
   )
   const calls = oneAtATime(table.handler(startCall(table, services)), queues)
-  const streams = table.handler(startStream(table, services))
+  const streams = table.handler(startStream(table, services, requests))
   yield* requests.offer({ kind: "call", handler: calls, schema: requestSchema(methods, false) })
   yield* requests.offer({ kind: "stream", handler: streams, schema: requestSchema(methods, true) })
 })
@@ -141,7 +142,11 @@ const startCall =
 
 /** When its entity closes, a stream ends as it does when its shard leaves, so its reader opens it again. */
 const startStream =
-  (table: EntityTable<Handlers>, services: Context.Context<never>): Start<Handlers> =>
+  (
+    table: EntityTable<Handlers>,
+    services: Context.Context<never>,
+    requests: RequestHandler["Service"]
+  ): Start<Handlers> =>
   (entity, asked, run) => {
     const { method, payload } = requestOf(asked)
     const handle = ({ last, resume }: ShardSubscription<unknown, unknown>) =>
@@ -151,10 +156,15 @@ const startStream =
       Effect.sync(() => table.use(entity)),
       () => Effect.sync(() => table.release(entity))
     )
-    const generate = (subscription: ShardSubscription<unknown, unknown>) =>
+    const generate = (subscription: StreamCall<unknown, unknown>) =>
       Stream.unwrap(
         Effect.suspend(() =>
-          entity.state === "live" ? Effect.as(using, encodeItems(subscription, handle, method)) : Effect.never
+          entity.state === "live"
+            ? Effect.as(
+                Effect.andThen(requests.hold(subscription.signal), using),
+                encodeItems(subscription, handle, method)
+              )
+            : Effect.never
         )
       )
     const streams = (entity.stoppable ??= new Set())
@@ -175,6 +185,13 @@ const startStream =
     }
     table.use(entity)
     streams.add(stop)
-    const close = effectStreamHandler(generate, services, true, method.name)(asked, own)
+    // A closing entity waits for the stream's finalizers, so they cannot call its key.
+    const held = {
+      ...entity.held,
+      get isHeld() {
+        return entity.state === "closing" && entity.users > 0
+      }
+    }
+    const close = effectStreamHandler(generate, Context.add(services, HeldKey, held), true, method.name)(asked, own)
     return close
   }
