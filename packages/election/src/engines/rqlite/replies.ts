@@ -27,7 +27,7 @@ const Database = Schema.Struct({
   db_size: Count,
   wal_size: Count,
   extensions: Schema.optionalKey(Schema.NullOr(Schema.Array(Schema.String))),
-  mem_stats: Schema.optionalKey(Schema.Struct({ page_count: Count, freelist_count: Count })),
+  mem_stats: Schema.optionalKey(Schema.Struct({ page_count: Count, page_size: Count, freelist_count: Count })),
   pragmas: Schema.optionalKey(
     Schema.Struct({
       rw: Schema.optionalKey(Schema.Struct({ foreign_keys: Schema.optionalKey(Schema.String) }))
@@ -152,26 +152,25 @@ const healthOf = (
   snapshotThreshold: store.snapshot_threshold,
   hasForeignKeys: store.db_conf?.fk_constraints,
   vacuums: store.auto_vacuum !== undefined,
-  database: sqlite3 === null ? undefined : databaseOf(sqlite3)
+  database: sqlite3 === null ? undefined : databaseOf(sqlite3, sizeOf(sqlite3))
 })
 
 /** A snapshot is named term-index-time. */
 const snapshotsAfter = (index: number, names: unknown): number =>
   Array.isArray(names) ? names.filter((name) => Number(String(name).split("-")[1]) > index).length : 0
 
-const databaseOf = ({
-  db_size = 0,
-  extensions,
-  mem_stats: pages,
-  pragmas,
-  size = Infinity,
-  transaction,
-  wal_size = 0
-}: typeof Database.Type) => ({
-  sizeBytes: db_size,
+/** `db_size` comes from a query, in which a client's table named `pragma_page_count` takes the place of the function. */
+const sizeOf = ({ db_size = 0, mem_stats: { page_count, page_size } = {} }: typeof Database.Type): number =>
+  page_count === undefined || page_size === undefined ? db_size : page_count * page_size
+
+const databaseOf = (
+  { extensions, mem_stats: pages, pragmas, size = Infinity, transaction, wal_size = 0 }: typeof Database.Type,
+  sizeBytes: number
+) => ({
+  sizeBytes,
   usedPages: pages?.page_count === undefined ? undefined : pages.page_count - (pages.freelist_count ?? 0),
   walBytes: wal_size,
-  lacksWal: wal_size === 0 && size < db_size,
+  lacksWal: wal_size === 0 && size < sizeBytes,
   extensions: extensions ?? [],
   foreignKeys: pragmas?.rw?.foreign_keys,
   isInTransaction: transaction?.rw === true

@@ -4,7 +4,8 @@ import { Effect } from "effect"
 import { decodeCounters, decodeStatus } from "../../../src/engines/rqlite/replies.ts"
 import { recorded } from "../../support/inspections.ts"
 
-const lacksWal = (status: string) => Effect.runSync(decodeStatus("", status)).health.database?.lacksWal
+const databaseOf = (status: string) => Effect.runSync(decodeStatus("", status)).health.database
+const lacksWal = (status: string) => databaseOf(status)?.lacksWal
 
 it("misses a WAL only if the file alone is smaller than the database", () => {
   const [withWal] = recorded("rqlite-8")
@@ -23,4 +24,10 @@ it.each([
 ])("tells whom %i removals under %s may have met", (count, flag, reaped) => {
   const vars = { cmdline: [flag], db: { execution_errors: 0 }, store: { nodes_reaped_ok: count } }
   assert.strictEqual(Effect.runSync(decodeCounters(JSON.stringify(vars))).reaped, reaped)
+})
+
+it("takes the size from the pages, which a client cannot falsify, and from db_size only without them", () => {
+  const falsified = recorded("rqlite-10")[0].replace(/"db_size":\d+/, '"db_size":4096000000')
+  assert.include(databaseOf(falsified), { sizeBytes: 4096, lacksWal: false })
+  assert.include(databaseOf(falsified.replace('"mem_stats"', '"other"')), { sizeBytes: 4_096_000_000 })
 })

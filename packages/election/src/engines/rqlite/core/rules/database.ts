@@ -61,12 +61,12 @@ const databaseUnreadable = rule({
     where(view, ({ database }) => database === undefined).map(({ name }) => ({ members: [name] })),
   summary: ({ members }) => `${listed(members)} cannot query its SQLite database`,
   remedy: ({ members }, view) =>
-    `check its log, its disk and its limit of file descriptors, and restart it; if that does not help, ${replacing(view, members)}`,
+    `if a client has created a table named pragma_page_count, rename or drop it; otherwise check the node's log, its disk and its limit of file descriptors, and restart it; if that does not help, ${replacing(view, members)}`,
   page: {
     meaning: "A node cannot query its own SQLite database.",
     seen: "Its `/status` has no figures for the database.",
     remedy:
-      "Check the node's log, its disk and its limit of file descriptors, and restart it. If that does not help, replace it."
+      "If a client has created a table named `pragma_page_count`, rename or drop it: it breaks the query behind these figures on every node. Otherwise check the node's log, its disk and its limit of file descriptors, and restart it. If that does not help, replace it."
   }
 })
 
