@@ -26,7 +26,8 @@ export interface NameService {
 
 /** What the system and its DNS servers say now. */
 const systemNames: NameService = {
-  hosts: async (name) => (await addressesOf(name)).map(({ address }) => address),
+  // Without hints, `localhost` keeps 127.0.0.1 on a machine whose network has only IPv6, and ::1 in the opposite case.
+  hosts: async (name) => (await addressesOf(name, 0)).map(({ address }) => address),
   services: async (name) =>
     (await resolveSrv(name)).map(({ name: host, port, priority, weight }) => ({
       host,

@@ -8,6 +8,7 @@ import { afterEach, beforeEach, expect, vi } from "vitest"
 
 import { makeHttpPool } from "../../src/platform/httpPool.ts"
 import { addressesOf, lookup } from "../../src/platform/sharedLookup.ts"
+import { resolveSeed } from "../../src/transport/seedNames.ts"
 
 /** The lookups that wait for the test's answer. */
 let asked: Array<(error: object | null, found?: ReadonlyArray<dns.LookupAddress>) => void>
@@ -87,5 +88,14 @@ it.live("requests to a peer whose name does not resolve share one lookup", () =>
     assert.lengthOf(asked, 1)
     const [{ body }] = yield* Effect.all([request, Effect.promise(() => end("127.0.0.1"))], { concurrency: 2 })
     assert.strictEqual(body, "hello")
+  })
+)
+
+it.effect("a seed keeps the addresses that a connection's hints leave out", () =>
+  Effect.gen(function* () {
+    const both = [...v4("127.0.0.1"), { address: "::1", family: 6 }]
+    vi.mocked(dns.lookup).mockImplementation((_, { hints }, answer) => answer(null, hints ? both.slice(1) : both))
+    void ask({ all: true })
+    assert.deepStrictEqual(yield* resolveSeed(`${name}:7946`), ["127.0.0.1:7946", "[::1]:7946"])
   })
 )
