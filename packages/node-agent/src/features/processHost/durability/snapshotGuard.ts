@@ -56,19 +56,19 @@ export const prepareSnapshots = (engine: EngineProcesses, data: string, version:
   )
 }
 
+/** An agent that starts finds all of its replicas at once, and each process that it spawns blocks its event loop. */
+const turn = Semaphore.makeUnsafe(1)
+
 /** Also syncs the snapshots that were taken without the attribute. Fails with the reason why the next ones are at risk. */
 const protect = Effect.fnUntraced(function* (data: string, { directory: name, otherRisk }: UnsyncedSnapshots) {
   const directory = join(data, name)
-  const attribute = yield* Effect.result(setAttribute(directory))
+  const attribute = yield* Effect.result(turn.withPermit(setAttribute(directory)))
   yield* toSentence(syncTree(directory))
   if (otherRisk !== undefined) return yield* Effect.fail(otherRisk)
   const { type } = yield* toSentence(tryTo(`read ${directory}`, () => statfs(directory)))
   if (type !== ext4) return yield* Effect.fail("the file system is not ext4")
   yield* Effect.fromResult(attribute)
 })
-
-/** An agent that starts finds all of its replicas at once, and each process that it spawns blocks its event loop. */
-const turn = Semaphore.makeUnsafe(1)
 
 const retryMillis = 60_000
 
@@ -95,7 +95,7 @@ export const guardSnapshots = Effect.fnUntraced(function* (
         (last.fiber.pollUnsafe() !== undefined &&
           (last.pid !== process?.pid || (risk !== undefined && at - last.at >= retryMillis)))
       if (!isDue) return
-      const work = Effect.match(turn.withPermit(protect(data, unsynced)), {
+      const work = Effect.match(protect(data, unsynced), {
         onSuccess: () => void (risk = undefined),
         onFailure: (why) => void (risk = why)
       })
