@@ -46,10 +46,18 @@ it("init and join choose the agent's listeners by its name", async () => {
   ])
 })
 
-it.effect("a group's port follows its machine's name, unless replicas.host.listen is set", () =>
+it.live("a group's port follows its machine's name, unless replicas.host.listen is set", () =>
   Effect.gen(function* () {
-    const hosts = ["six.test", "both.test", "10.0.0.1"]
-    assert.deepStrictEqual(yield* Effect.forEach(hosts, yield* portAddresses({})), ["::", "0.0.0.0", "10.0.0.1"])
-    assert.strictEqual(yield* (yield* portAddresses({ listen: "0.0.0.0" }))("six.test"), "0.0.0.0")
+    const hosts = ["six.test", "both.test", "10.0.0.1", "unknown.test"]
+    const addressOf = yield* portAddresses({})
+    const addresses = yield* Effect.forEach(hosts, addressOf)
+    assert.deepStrictEqual(addresses, [
+      { host: "::", isHostGuessed: false },
+      { host: "0.0.0.0", isHostGuessed: false },
+      { host: "10.0.0.1", isHostGuessed: false },
+      { host: "0.0.0.0", isHostGuessed: true }
+    ])
+    const configured = yield* portAddresses({ listen: "0.0.0.0" })
+    assert.deepStrictEqual(yield* configured("six.test"), { host: "0.0.0.0", isHostGuessed: false })
   })
 )

@@ -46,7 +46,16 @@ const remove = (listener: Listener): void => {
   budget.free += 1
 }
 
-const apply = (routes: ReadonlyArray<Route>): Promise<ReadonlyArray<RouteState>> => {
+/** A guess must not end the connections of ports whose address an earlier agent has looked up. */
+const correctGuesses = (routes: ReadonlyArray<Route>): ReadonlyArray<Route> =>
+  [...listeners.values()].some(({ route }) => route.listen.host === "::")
+    ? routes.map((route) =>
+        route.isHostGuessed === true ? { ...route, listen: { ...route.listen, host: "::" } } : route
+      )
+    : routes
+
+const apply = (sent: ReadonlyArray<Route>): Promise<ReadonlyArray<RouteState>> => {
+  const routes = correctGuesses(sent)
   const wanted = new Set(routes.map(keyOf))
   for (const [key, listener] of listeners) if (!wanted.has(key)) remove(listener)
   return Promise.all(

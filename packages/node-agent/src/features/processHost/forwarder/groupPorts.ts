@@ -46,10 +46,10 @@ export const groupPorts = Effect.fnUntraced(function* (
   const targetOf = Effect.fnUntraced(function* (port: GroupPort) {
     const record = replicas.find(port)?.home.record()
     if (record?.process === undefined) return []
-    const host = yield* addressOf(new URL(record.url).hostname.replace(/^\[|]$/g, ""))
+    const { host, isHostGuessed } = yield* addressOf(new URL(record.url).hostname.replace(/^\[|]$/g, ""))
     const isStopping = [...stopping].some((one) => keyOf(one) === keyOf(port))
     const route = routeTo(record, host, isStopping ? { ...port, action: "close" } : port, parts)
-    return [{ group: port.group, process: record.process, route: { ...route, pid: record.process.pid } }]
+    return [{ group: port.group, process: record.process, route: { ...route, isHostGuessed, pid: record.process.pid } }]
   })
   const update = Effect.gen(function* () {
     if (wanted === undefined) return

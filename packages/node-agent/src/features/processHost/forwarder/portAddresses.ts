@@ -10,21 +10,25 @@ import { listenAddress } from "../replicaHome.ts"
 /**
  * Returns a function of a replica's advertised host. For the engines, 0.0.0.0 includes IPv6, but not for Node. So a
  * name without an IPv4 address gets `::`. The first answer for a name stands, because a change would end the
- * connections.
+ * connections. Until that answer arrives, the address is a guess.
  */
 export const portAddresses = Effect.fnUntraced(function* (keys: HostKeys) {
   const scope = yield* Effect.scope
-  const needsIpv6 = new Map<string, boolean>()
+  const needsIpv6 = new Map<string, boolean | undefined>()
   return Effect.fnUntraced(function* (host: string) {
     if (keys.listen === undefined && host !== "localhost" && isIP(host) === 0 && !needsIpv6.has(host)) {
-      needsIpv6.set(host, false)
+      needsIpv6.set(host, undefined)
       const lookup = Effect.retry(hasOnlyIpv6(host), Schedule.spaced("10 seconds"))
       const fiber = yield* Effect.forkIn(
-        Effect.map(lookup, (answer) => needsIpv6.set(host, answer)),
+        Effect.map(lookup, (found) => needsIpv6.set(host, found)),
         scope
       )
       yield* Effect.timeoutOption(Fiber.await(fiber), "1 second")
     }
-    return needsIpv6.get(host) === true ? "::" : listenAddress(keys, host)
+    const answer = needsIpv6.get(host)
+    return {
+      host: answer === true ? "::" : listenAddress(keys, host),
+      isHostGuessed: answer === undefined && needsIpv6.has(host)
+    }
   })
 })

@@ -8,6 +8,8 @@ export const controlSocket = "control"
 
 export interface Route {
   readonly listen: { readonly host: string; readonly port: number }
+  /** The agent has not resolved the machine's name yet. A forwarder that already listens on `::` stays there. */
+  readonly isHostGuessed?: boolean | undefined
   readonly target: { readonly host: string; readonly port: number }
   /** The replica's process. The route ends with it. */
   readonly pid: number

@@ -81,6 +81,20 @@ it("keeps its connections without an agent, closes the port of a replica that is
   )
 })
 
+it("keeps a port on IPv6 while a new agent can only guess its address", async () => {
+  const { set } = await newNode().startAgent()
+  const { route } = await startReplica()
+  const { port } = route.listen
+  const onIpv4 = { ...route, listen: { host: "0.0.0.0", port } }
+  await set({ ...route, listen: { host: "::", port } })
+  const client = connect(port, "::1").on("error", () => {})
+  assert.isTrue(await echoes(client))
+  await set({ ...onIpv4, isHostGuessed: true })
+  assert.isTrue(await echoes(client))
+  await set(onIpv4)
+  assert.isFalse(await echoes(client))
+})
+
 it("opens a port only when told to, and ends its connections only in a drain or with its route", async () => {
   const { set } = await newNode().startAgent()
   const { isOpen, open, route } = await startReplica()
