@@ -93,14 +93,14 @@ export const anyScenario = fc.record({
 const copyOf = (cluster) => ({ ...cluster, shards: cluster.shards.map((shard) => ({ ...shard })) })
 
 /** A shard that a draining node leads, and that nothing keeps from its handover; -1 for none. */
-const findHandover = ({ cluster, misses, running }, settings) => {
+const findHandover = ({ cluster, misses, running }) => {
   const { nodes, pending, pins = [], shards } = cluster
   const others = [...running, ...pending]
   // Limits, backoffs and the turns of handovers are reasons to wait.
   if (nodes.some(({ limit }) => limit !== undefined) || misses.length > new Set(misses).size) return -1
   if (others.some(({ kind }) => kind === "leader") || pending.length > 0) return -1
   const conditions = new Map(nodes.map(({ condition = "active", id }) => [id, condition]))
-  const found = shards.findIndex(
+  return shards.findIndex(
     ({ replicas: [leader, ...followers], wanted = followers.length + 1 }, shard) =>
       conditions.get(leader) === "draining" &&
       followers.length > 0 &&
@@ -108,11 +108,6 @@ const findHandover = ({ cluster, misses, running }, settings) => {
       followers.every((id) => conditions.get(id) === "active") &&
       ![...others, ...pins].some((other) => other.shard === shard)
   )
-  if (found < 0) return -1
-  // If balance wants the new copy to lead, the planner moves the leading copy without a handover.
-  const moving = others.filter(({ kind }) => kind !== "drop").map(({ from, shard, to }) => ({ from, shard, to }))
-  const { moves } = planShards(makeSnapshot({ ...cluster, pending: moving }), { ...settings, maxMoves: 1000 })
-  return moves.find(({ shard }) => shard === found)?.kind === "leader" ? found : -1
 }
 
 const makeWorld = (input, settings, scenario, ends) => {
@@ -157,9 +152,8 @@ const makeWorld = (input, settings, scenario, ends) => {
       )
     // A sweep does not know of the steps that have ended while it was reading.
     const isInformed = nowMillis - readMillis > world.handoverMayWaitAtMillis && !world.hasJustThrown
-    // The order is not checked during a pause, in which a copy can still overtake a handover.
-    if (isInformed && !world.isPaused && kindOf(step) === "replica" && isLeaving(cluster, step.from))
-      world.overtaken.set(findHandover(world, settings), nowMillis)
+    if (isInformed && kindOf(step) === "replica" && isLeaving(cluster, step.from))
+      world.overtaken.set(findHandover(world), nowMillis)
     // Only a later handover shows that the loop wanted one.
     demand(
       step.kind !== "leader" ||

@@ -20,11 +20,11 @@ export interface NetMoves {
 /** The moves of all shards that changed their place, by shard. */
 export const netMoves = (layout: Layout): NetMoves => {
   const { copies, home, start } = layout
-  const moves = roomFor(countChanged(layout) * (copies === 1 ? 1 : 2), layout.dimensions)
+  const moves = roomFor(countChanged(layout) * (copies === 1 ? 1 : 3), layout.dimensions)
   for (let row = 0; row < home.length; row++) {
     if (home[row] === start[row]) continue
     const shard = Math.floor(row / copies)
-    if (copies === 1 || movesAlone(layout, row))
+    if (copies === 1 || (movesAlone(layout, row) && (row % copies !== 0 || findStandIn(layout, shard) < 0)))
       addMove(layout, moves, {
         shard,
         isHandOver: false,
@@ -47,7 +47,7 @@ const movesAlone = ({ copies, home, start }: Layout, row: number): boolean => {
   return home[row]! >= 0
 }
 
-/** A shard needs at most one move for each row that changed, and one handover. */
+/** A shard needs at most one move for each row that changed, and two handovers. */
 const countChanged = ({ home, start }: Layout): number => {
   let count = 0
   for (let row = 0; row < home.length; row++) if (home[row] !== start[row]) count++
@@ -109,20 +109,35 @@ const addMovesOfShard = (layout: Layout, moves: NetMoves, shard: number): void =
   const come = [...after].filter((node) => node >= 0 && !before.includes(node))
   const [leader = -1] = before
   const [heir = -1] = after
-  let leading = leader
-  if (heir !== leader && before.includes(heir)) {
-    addMove(layout, moves, { shard, isHandOver: true, from: leader, to: heir, leads: true })
-    leading = heir
-  }
+  const standIn = before.includes(heir) ? -1 : findStandIn(layout, shard)
+  let leading = before.includes(heir) ? heir : standIn >= 0 ? standIn : leader
+  if (leading !== leader) addMove(layout, moves, { shard, isHandOver: true, from: leader, to: leading, leads: true })
   for (const { from, to } of pairUp(layout, gone, come, { from: leading, to: heir })) {
     const leads = from === leading && (from >= 0 || to === heir)
     addMove(layout, moves, { shard, isHandOver: false, from, to, leads })
     if (leads) leading = to
   }
-  // Where leading costs nothing extra, one new copy leads as well as another.
-  const isAsGood = come.includes(leading) && layout.lead === layout.follow && !layout.rules.pins.has(shard)
+  // Where leading costs nothing extra, a stand-in or another new copy leads as well as the heir.
+  const isAsGood =
+    (come.includes(leading) || standIn >= 0) && layout.lead === layout.follow && !layout.rules.pins.has(shard)
   if (leading !== heir && !isAsGood)
     addMove(layout, moves, { shard, isHandOver: true, from: leading, to: heir, leads: true })
+}
+
+/**
+ * The follower that leads while a node that must be emptied gives its copy to the shard's next leader; -1 for none.
+ * Without it, the drained node would lead until that copy has caught up. A pin names the only leader, and under limits
+ * the search has kept no room for the stand-in's extra load.
+ */
+const findStandIn = (layout: Layout, shard: number): number => {
+  const { closing, copies, follow, home, lead, open, rules, start } = layout
+  const leading = shard * copies
+  if (closing[start[leading]!] !== 1 || rules.pins.has(shard)) return -1
+  if (rules.limits !== undefined && lead !== follow) return -1
+  const able = start
+    .subarray(leading, leading + copies)
+    .filter((to) => open[to] === 1 && rules.avoids?.(shard, to) !== true)
+  return able.find((node) => home.subarray(leading, leading + copies).includes(node)) ?? able[0] ?? -1
 }
 
 type Pair = Pick<NetMove, "from" | "to">
