@@ -2,9 +2,11 @@
 import { fullestIn, restore, standingOf } from "../model/layout.ts"
 import type { Search } from "../model/search.ts"
 import type { PlannerSettings } from "../model/settings.ts"
+import { isSmall } from "../repair/repack.ts"
 import { fillEmpty } from "./fill.ts"
 import { spreadGiants } from "./giants.ts"
 import { handOverLeads } from "./leads.ts"
+import { rounding } from "./progress.ts"
 import { prune } from "./prune.ts"
 import { relieve } from "./relieve.ts"
 import { shed } from "./shed.ts"
@@ -21,9 +23,18 @@ export const balance = (search: Search, settings: PlannerSettings, isSingly = fa
   const { layout } = search
   const initial = standingOf(layout)
   const before = deviations(layout, settings)
+  const fullest = fullestIn(layout)
   handOverLeads(search)
   if (!isSingly) shed(search)
   relieve(search, !isSingly)
+  // Handovers and shedding may give another node the room that an earlier plan has made for the fullest one. The next
+  // plan would make that room again, and so on forever. So the fullest node gets a try in which it goes first.
+  if (layout.rules.limits !== undefined && isSmall(layout) && fullestIn(layout) > fullest - rounding) {
+    const found = standingOf(layout)
+    restore(layout, initial)
+    relieve({ ...search }, !isSingly)
+    if (fullestIn(layout) > fullest - rounding) restore(layout, found)
+  }
   if (!isSingly && fullestIn(layout) > 1 + settings.start) spreadGiants(search)
   fillEmpty(search, 1 - 2 * settings.start, 1 - settings.start)
   prune(search, 1 - settings.start)
