@@ -93,9 +93,9 @@ export const anyScenario = fc.record({
 const copyOf = (cluster) => ({ ...cluster, shards: cluster.shards.map((shard) => ({ ...shard })) })
 
 /** A shard that a draining node leads, and that nothing keeps from its handover; -1 for none. */
-const findHandover = ({ cluster, misses, running }) => {
+const findHandover = ({ batched, cluster, misses, running }) => {
   const { nodes, pending, pins = [], shards } = cluster
-  const others = [...running, ...pending]
+  const others = [...running, ...batched, ...pending]
   // Limits, backoffs and the turns of handovers are reasons to wait.
   if (nodes.some(({ limit }) => limit !== undefined) || misses.length > new Set(misses).size) return -1
   if (others.some(({ kind }) => kind === "leader") || pending.length > 0) return -1
@@ -115,6 +115,8 @@ const makeWorld = (input, settings, scenario, ends) => {
   const world = {
     cluster: copyOf({ pending: [], ...input }),
     running: new Set(),
+    /** The moves of each `dispatchAll` that has not returned. To the loop they all run, even those that have ended. */
+    batched: new Set(),
     broken: [],
     steps: 0,
     stepsByKind: Object.fromEntries(stepKinds.map((kind) => [kind, 0])),
@@ -186,6 +188,11 @@ const makeWorld = (input, settings, scenario, ends) => {
     world.misses.push(...steps.map(({ shard }) => shard))
     throw new Error("no")
   }
+  const noteEnd = ({ kind, shard, to }) =>
+    Effect.map(Clock.currentTimeMillis, (nowMillis) => {
+      if (kind === "leader" || isLeaving(cluster, cluster.shards[shard].replicas[0] ?? to))
+        world.handoverMayWaitAtMillis = nowMillis
+    })
   const take = (step, move, plainFailure = new DispatchFailed({ move, detail: "no" })) => {
     throwIfFated(kindOf(step), [step])
     return Effect.gen(function* () {
@@ -200,8 +207,7 @@ const makeWorld = (input, settings, scenario, ends) => {
       yield* Effect.sleep(fate.millis)
       const isFailing = world.failingNodes.includes(step.to) || world.failingShards.includes(step.shard)
       const end = fate.end === "done" && isFailing ? (deferral ?? "fails") : fate.end
-      if (step.kind === "leader" || isLeaving(cluster, cluster.shards[step.shard].replicas[0] ?? step.to))
-        world.handoverMayWaitAtMillis = yield* Clock.currentTimeMillis
+      yield* noteEnd(step)
       ends.add(`${kindOf(step)} ${end}`)
       if (end !== "done") world.misses.push(step.shard)
       if (end.startsWith("throws")) return yield* Effect.die(plainFailure)
@@ -231,11 +237,19 @@ const makeWorld = (input, settings, scenario, ends) => {
     dropReplica: (drop) => change(drop, drop.node),
     dispatchAll: (moves) => {
       throwIfFated(moves[0].kind, moves)
+      for (const move of moves) world.batched.add(move)
+      const release = Effect.forEach(moves, (move) => {
+        world.batched.delete(move)
+        return noteEnd({ ...move, to: move.target })
+      })
       return Effect.forEach(
         moves,
         (move) => Effect.match(dispatch(move), { onSuccess: () => [], onFailure: (failure) => [failure] }),
         { concurrency: "unbounded" }
-      ).pipe(Effect.map((failed) => failed.flat()))
+      ).pipe(
+        Effect.map((failed) => failed.flat()),
+        Effect.ensuring(release)
+      )
     }
   }
   const reported = (shard, index) => {
