@@ -40,7 +40,7 @@ type Provided = Election | Membership | PeerCalls | ShardDirectory
  *   const layer = Greeter.layer({
  *     run: () => Greeter.answer(({ question }) => Effect.succeed(`hello ${question}`))
  *   }).pipe(Layer.provide(ShardCluster.layer({ name: "app", store: "sqlite:coterie.db" })))
- *   console.log(await Effect.runPromise(Effect.provide(Greeter.call("acme", "Ada"), layer)))
+ *   console.log(await Effect.runPromise(Effect.provide(Greeter.call("acme", "Ada", { timeout: "30 seconds" }), layer)))
  */
 export const ShardCluster = {
   /**
