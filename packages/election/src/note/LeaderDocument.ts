@@ -7,7 +7,7 @@
 import { DocumentInvalid, DocumentTooLarge, PeerCall, PeerCalls, VersionedDocument } from "@coterie/membership"
 import { keepRunning } from "@coterie/membership/keepRunning"
 import { OptionInvalid } from "@coterie/membership/options"
-import { Effect, Predicate, Schema, SchemaParser, SchemaTransformation, Stream } from "effect"
+import { Effect, Equal, Predicate, Schema, SchemaParser, SchemaTransformation, Stream } from "effect"
 
 import { Election } from "../Election.ts"
 import { askLeader, NoLeader } from "../leadership/askLeader.ts"
@@ -153,10 +153,17 @@ const make = Effect.fnUntraced(function* <A>({ initial, name, schema }: LeaderDo
   // Never repeated: after a lost response, a repeat could not tell its own change from another node's.
   const write = askLeader(call, { election, calls, here })
 
+  const roundTrip = (json: Schema.Json) => Effect.flatMap(misfit(Schema.decodeEffect(codec)(json)), toJson)
+  /** A schema can transform a value in any way, so only decoding shows that the kept fields leave the result as it is. */
+  const readAlike = (one: Schema.Json, other: Schema.Json) =>
+    Effect.zipWith(roundTrip(one), roundTrip(other), Equal.equals).pipe(Effect.orElseSucceed(() => false))
   const applyChange = Effect.fnUntraced(function* ({ decoded, json: stored }: Content<A>, change: (value: A) => A) {
     const known = yield* Effect.orElseSucceed(toJson(decoded), () => stored)
     const changed = yield* toJson(change(decoded))
-    const json = keepUnknownFields(Schema.toEncoded(codec).ast, { stored, known, changed })
+    const merged = keepUnknownFields(Schema.toEncoded(codec).ast, { stored, known, changed })
+    const isFaithful = Equal.equals(merged, changed) || (yield* readAlike(merged, changed))
+    if (!isFaithful) yield* Effect.logWarning(`an update of the document ${name} cannot keep its unknown fields`)
+    const json = isFaithful ? merged : changed
     const bytes = Buffer.byteLength(JSON.stringify(json))
     if (bytes > bytesMax) return yield* new DocumentTooLarge({ document: name, bytes, bytesMax })
     // Decoded from the text, so that this node holds the same value as the others.

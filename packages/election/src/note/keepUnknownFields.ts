@@ -4,7 +4,7 @@
  * Suppose that a new release has stored `{ limit: 1, banned: ["eve"] }`. An old node decodes that as `{ limit: 1 }`,
  * and changes it to `{ limit: 2 }`. It must store `{ limit: 2, banned: ["eve"] }`.
  */
-import { Predicate, Schema, SchemaAST } from "effect"
+import { Equal, Option, Predicate, Schema, SchemaAST } from "effect"
 
 /** One value as JSON, at three stages of a change. */
 export interface Stages {
@@ -25,10 +25,10 @@ export const keepUnknownFields = (ast: SchemaAST.AST, stages: Stages): Schema.Js
     return member !== undefined && member === memberOf(changed) ? keepUnknownFields(member, stages) : changed
   }
   if (SchemaAST.isObjects(ast) && isObject(stored) && isObject(known) && isObject(changed)) {
-    return inObject(ast, new Map(Object.entries(stored)), new Map(Object.entries(known)), changed)
+    return inObject(ast, stored, new Map(Object.entries(known)), changed)
   }
   if (SchemaAST.isArrays(ast) && isArray(stored) && isArray(known) && isArray(changed)) {
-    return inArray(stored, known, changed)
+    return inArray(ast, stored, known, changed)
   }
   return changed
 }
@@ -38,12 +38,33 @@ type Fields = ReadonlyMap<string, Schema.Json>
 const isObject = (json: Schema.Json): json is Schema.JsonObject => Predicate.isObject(json)
 const isArray = (json: Schema.Json): json is Schema.JsonArray => Array.isArray(json)
 
-const inObject = (ast: SchemaAST.Objects, stored: Fields, known: Fields, changed: Schema.JsonObject): Schema.Json => {
-  const declared = (key: string) => ast.propertySignatures.find(({ name }) => String(name) === key)
-  const fields = new Map([...stored].filter(([key]) => !known.has(key) && declared(key) === undefined))
+/** The value without its unknown fields. `ast` has no transformations, so nothing else changes. */
+const strip = <A>(ast: SchemaAST.AST, json: A): A =>
+  Option.getOrElse(Schema.decodeOption(Schema.make<Schema.Codec<A>>(ast))(json), () => json)
+
+/** Returns a function that gives the type of each field of `json` that the schema knows. */
+const typesOf = ({ indexSignatures, propertySignatures }: SchemaAST.Objects, json: Schema.JsonObject) => {
+  const records = indexSignatures.map(({ parameter, type }) => {
+    const { ast } = Schema.Record(Schema.make<Schema.Record.Key>(parameter), Schema.Unknown)
+    return { type, matching: strip(ast, json) }
+  })
+  return (key: string): SchemaAST.AST | undefined =>
+    propertySignatures.find(({ name }) => String(name) === key)?.type ??
+    records.find(({ matching }) => Object.hasOwn(matching, key))?.type
+}
+
+const inObject = (
+  ast: SchemaAST.Objects,
+  stored: Schema.JsonObject,
+  known: Fields,
+  changed: Schema.JsonObject
+): Schema.Json => {
+  const typeOf = typesOf(ast, stored)
+  const storedFields: Fields = new Map(Object.entries(stored))
+  const fields = new Map([...storedFields].filter(([key]) => !known.has(key) && typeOf(key) === undefined))
   for (const [key, value] of Object.entries(changed)) {
-    const type = (declared(key) ?? ast.indexSignatures[0])?.type
-    const before = stored.get(key)
+    const type = typeOf(key)
+    const before = storedFields.get(key)
     const seen = known.get(key)
     const isNew = type === undefined || before === undefined || seen === undefined
     fields.set(key, isNew ? value : keepUnknownFields(type, { stored: before, known: seen, changed: value }))
@@ -51,9 +72,26 @@ const inObject = (ast: SchemaAST.Objects, stored: Fields, known: Fields, changed
   return Object.fromEntries(fields)
 }
 
-/** An element has no identity but its content, so only an unchanged element can be recognised, wherever it has moved. */
-const inArray = (stored: Schema.JsonArray, known: Schema.JsonArray, changed: Schema.JsonArray): Schema.Json => {
-  if (stored.length !== known.length) return changed
-  const storedAs = Map.groupBy(stored, (_, index) => JSON.stringify(known[index]))
+/**
+ * An element has no identity but its content, so only an unchanged element can be recognised, wherever it has moved.
+ *
+ * Decoding may reorder the elements, as a `HashSet` does, so a stored element is found by its known fields. Decoding
+ * may also change an element, as a default does. Such elements are taken to have kept their order.
+ */
+const inArray = (
+  ast: SchemaAST.Arrays,
+  stored: Schema.JsonArray,
+  known: Schema.JsonArray,
+  changed: Schema.JsonArray
+): Schema.Json => {
+  const stripped = strip(ast, stored)
+  if (Equal.equals(stripped, stored)) return changed
+  const strippedTexts = stripped.map((element) => JSON.stringify(element))
+  const knownTexts = known.map((element) => JSON.stringify(element))
+  const strippedSet = new Set(strippedTexts)
+  const knownSet = new Set(knownTexts)
+  const altered = stored.length === known.length ? knownTexts.filter((text) => !strippedSet.has(text)) : []
+  const texts = strippedTexts.map((text) => (knownSet.has(text) ? text : altered.shift()))
+  const storedAs = Map.groupBy(stored, (_, index) => texts[index])
   return changed.map((element) => storedAs.get(JSON.stringify(element))?.shift() ?? element)
 }
