@@ -227,6 +227,32 @@ layer(NodeServices.layer)("a feature's secret", (it) => {
     })
   )
 
+  it.effect("comes from its file if that key also takes other values", () =>
+    Effect.gen(function* () {
+      const pin_file = Schema.Union([FilePath, Schema.Literals([false, "none"])])
+      const schema = schemaOf({ ...fields, pin_file: optional(pin_file, "") })
+      assert.strictEqual(pinIn((yield* load(schema, "{ pin_file: secret }", { inFile: "x" })).config), "x")
+      assert.deepStrictEqual((yield* load(schema, "{ pin_file: none }")).config.hook, { pin_file: "none" })
+      const switched = Schema.Struct({ ...fields, pin_file: Schema.Union([FilePath, Schema.Literal(false)]) })
+      assert.strictEqual(Redacted.value((yield* readLogin(switched, "x")).pin), "x")
+    })
+  )
+
+  it.effect("leaves a file alone whose key is named after a section or a plain value", () =>
+    Effect.gen(function* () {
+      const section = Schema.Struct({ user: Schema.String, password: Secret })
+      for (const pin of [section, Credentials, Schema.Array(section), Schema.Record(Schema.String, section)]) {
+        const login = yield* readLogin(withPin(pin), "any text")
+        assert.hasAllKeys(login, ["pin_file"])
+        assert.match(login.pin_file, /^\/.+secret$/)
+      }
+      for (const pin of [section, Schema.String]) {
+        const login = Schema.Struct({ ...withPin(pin).fields, token: fields.pin })
+        assert.hasAllKeys((yield* readLogin(Schema.OptionFromNullOr(login), "any text")).value, ["pin_file"])
+      }
+    })
+  )
+
   it.effect("keeps the agent from starting if code names only its file", () =>
     Effect.gen(function* () {
       const agent = makeAgent([defineFeature({ name: "hook", config: { hook: fields } })])

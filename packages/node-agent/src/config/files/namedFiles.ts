@@ -33,7 +33,7 @@ const swimKeysFile = ["membership", "keys_file"]
 /** The paths of the keys in a written value whose files hold secrets. */
 const secretFilesIn = (schema: Schema.Top, written: unknown, path: Path = []): ReadonlyArray<Path> => {
   if (typeof written === "string")
-    return secretOfFileAt(schema, path) === undefined || pathKey(path) === pathKey(swimKeysFile) ? [] : [path]
+    return secretOfFileAt(schema, path, written) === undefined || pathKey(path) === pathKey(swimKeysFile) ? [] : [path]
   if (typeof written !== "object" || written === null) return []
   return Object.entries(written).flatMap(([key, inner]) => secretFilesIn(schema, inner, [...path, key]))
 }
@@ -89,12 +89,12 @@ const readKey = Effect.fnUntraced(function* (
 ): Effect.fn.Return<ReadonlyArray<readonly [string, unknown]>, ConfigInvalid, FileSystem.FileSystem> {
   const { folder, origins, schema } = source
   const key = String(path.at(-1))
-  const content = fileContentAt(schema, path)
+  const content = typeof value === "string" ? fileContentAt(schema, path, value) : undefined
   if (content === undefined || typeof value !== "string") return [[key, yield* readValue(value, path, source)]]
   const file = resolve(folder, value)
   const refuse = (detail: string) => refuseFile(file, detail, path, origins)
   if (content === "pem") yield* readArmoured(file).pipe(Effect.catch(refuse))
-  const twin = pathKey(path) === pathKey(swimKeysFile) ? undefined : secretOfFileAt(schema, path)
+  const twin = pathKey(path) === pathKey(swimKeysFile) ? undefined : secretOfFileAt(schema, path, value)
   const codecs = twin === undefined ? [] : codecsAt(schema, twin)
   if (twin === undefined || codecs.length === 0) return [[key, file]]
   const secret = yield* secretIn(file, path, origins)

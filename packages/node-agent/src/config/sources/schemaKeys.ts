@@ -104,9 +104,16 @@ const isText = (ast: SchemaAST.AST): boolean => {
   return !SchemaAST.isNumber(ast) && !SchemaAST.isBoolean(ast) && !SchemaAST.isObjects(ast) && !SchemaAST.isArrays(ast)
 }
 
-/** What the file at the path must hold; undefined unless the value is a `FilePath` or a `PemFile`. */
-export const fileContentAt = (schema: Schema.Top, path: Path): unknown =>
-  schemaAt(schema, path)?.annotations?.["content"]
+/**
+ * What the file at the path must hold; undefined unless the value is a `FilePath` or a `PemFile`. The file of a secret
+ * may also be one member of a union.
+ */
+export const fileContentAt = (schema: Schema.Top, path: Path, value?: string): unknown => {
+  const ast = schemaAt(schema, path)
+  if (ast === undefined) return undefined
+  const members = secretOfFileAt(schema, path, value) === undefined ? [ast] : membersOf(ast)
+  return members.map(({ annotations }) => annotations?.["content"]).find(Predicate.isNotUndefined)
+}
 
 /** Whether a reload must not log the value, although `config show` prints it. */
 export const mayHoldSecretsAt = (schema: Schema.Top, path: Path): boolean => {
@@ -114,15 +121,42 @@ export const mayHoldSecretsAt = (schema: Schema.Top, path: Path): boolean => {
   return ast !== undefined && SchemaAST.resolve(ast)?.["mayHoldSecrets"] === true
 }
 
-/** The path of the secret `x`, if this is the path of a `FilePath` named `x_file` beside it. */
-export const secretOfFileAt = (schema: Schema.Top, path: Path): Path | undefined => {
+const membersOf = (ast: SchemaAST.AST): ReadonlyArray<SchemaAST.AST> => {
+  if (SchemaAST.isSuspend(ast)) return membersOf(ast.thunk())
+  return SchemaAST.isUnion(ast) ? ast.types.flatMap(membersOf) : [ast]
+}
+
+/**
+ * The path of the secret `x`, if this is the path of a `FilePath` named `x_file` beside it. In a union, a `value` that
+ * is one of the literals names no file.
+ */
+export const secretOfFileAt = (schema: Schema.Top, path: Path, value?: string): Path | undefined => {
   const [, secret] = /^(.+)_file$/.exec(String(path.at(-1))) ?? []
   if (secret === undefined) return undefined
   const twin = [...path.slice(0, -1), secret]
   const written = Schema.toEncoded(schema)
-  const isFile = codecsAt(written, path).some(({ ast }) => withoutEmpty(ast)?.annotations?.["content"] !== undefined)
+  const members = codecsAt(written, path).flatMap(({ ast }) => membersOf(ast))
+  if (members.some((ast) => SchemaAST.isLiteral(ast) && ast.literal === value)) return undefined
+  const isFile = members.some(({ annotations }) => annotations?.["content"] !== undefined)
   const hasTwin = [written, schema].some((side) => codecsAt(side, twin).length > 0)
-  return isFile && hasTwin && mayBeSecretAt(schema, twin) ? twin : undefined
+  return isFile && hasTwin && isSecretAt(schema, twin) ? twin : undefined
+}
+
+/** Whether the value is itself a secret, or a list or record of secrets. A section with a secret in it is neither. */
+const isSecretAt = (schema: Schema.Top, path: Path): boolean => {
+  const levels = path.map((_, depth) => codecsAt(schema, path.slice(0, depth + 1)).map(({ ast }) => ast))
+  const deepest = levels.findLast(({ length }) => length > 0) ?? []
+  // A transformation above the key hides its path, so the key is then looked up by its name.
+  const types =
+    deepest === levels.at(-1)
+      ? deepest
+      : deepest
+          .flatMap((ast) => reachableFrom(ast, partsOf).flatMap(propertiesOf))
+          .flatMap(({ name, type }) => (name === path.at(-1) ? [type] : []))
+  if (types.length === 0) return mayBeSecretAt(schema, path)
+  const isWrittenAsText = shapeAt(schema, path) === "text"
+  const parts = (ast: SchemaAST.AST) => (isWrittenAsText || propertiesOf(ast).length === 0 ? partsOf(ast) : [])
+  return types.some((type) => reachableFrom(type, parts).some(isRedacted))
 }
 
 /** The minimum length of the secret at the path. */
@@ -144,13 +178,12 @@ const isRedacted = ({ annotations }: SchemaAST.AST): boolean => {
 }
 
 /** Whether the type is a `Redacted`, or has one at any depth. */
-export const hasRedacted = (ast: SchemaAST.AST): boolean => {
+export const hasRedacted = (ast: SchemaAST.AST): boolean => reachableFrom(ast, partsOf).some(isRedacted)
+
+const reachableFrom = (ast: SchemaAST.AST, parts: typeof partsOf): ReadonlyArray<SchemaAST.AST> => {
   const found = new Set([ast])
-  for (const inner of found) {
-    if (isRedacted(inner)) return true
-    for (const part of partsOf(inner)) found.add(part)
-  }
-  return false
+  for (const inner of found) for (const part of parts(inner)) found.add(part)
+  return [...found]
 }
 
 const partsOf = (ast: SchemaAST.AST): ReadonlyArray<SchemaAST.AST> => {
