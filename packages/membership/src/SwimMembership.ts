@@ -108,7 +108,8 @@ const keysOf = Effect.fnUntraced(function* ({ currentKey, keys, sealing }: SwimO
 
 /** This process as it announces itself; its labels come afterwards. */
 const recordOf = Effect.fnUntraced(function* (options: SwimOptions, address: string, instance: string) {
-  const wallMillis = yield* Clock.currentTimeMillis
+  // A `TestClock` can show a fraction, which the wire would drop.
+  const wallMillis = Math.floor(yield* Clock.currentTimeMillis)
   const { generationFile, self } = options
   const generation = generationFile === undefined ? wallMillis : yield* nextGeneration(generationFile, wallMillis)
   return {

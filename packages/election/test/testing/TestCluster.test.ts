@@ -256,6 +256,18 @@ describe("a test cluster", () => {
     })
   )
 
+  it.effect("reaches a node that has started at a fraction of a millisecond", () =>
+    quietly(function* () {
+      const serve = Layer.effectDiscard(PeerCalls.use((calls) => calls.answer("greet", () => Effect.succeed("hello"))))
+      const cluster = yield* TestCluster.make({ layer: () => serve, stopped: ["c"] })
+      yield* cluster.advance(0.75)
+      yield* cluster.start("c")
+      yield* cluster.advance("5 seconds")
+      const greet = PeerCalls.use((calls) => calls.call("c", "greet", null))
+      assert.strictEqual(yield* cluster.run("a", greet), "hello")
+    })
+  )
+
   it.effect("advances by the given time, however many methods are waiting", () =>
     quietly(function* () {
       const cluster = yield* TestCluster.make({ layer })
