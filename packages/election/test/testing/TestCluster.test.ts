@@ -1,6 +1,6 @@
 import { Membership, PeerCall, PeerCalls } from "@coterie/membership"
 import { assert, describe, it } from "@effect/vitest"
-import { Clock, Context, Effect, Fiber, Layer, Logger, Random, Stream } from "effect"
+import { Clock, Context, Effect, Fiber, Layer, Logger, Random, Schema, Stream } from "effect"
 import { TestClock } from "effect/testing"
 
 import { Election } from "../../src/index.ts"
@@ -258,13 +258,14 @@ describe("a test cluster", () => {
 
   it.effect("reaches a node that has started at a fraction of a millisecond", () =>
     quietly(function* () {
-      const serve = Layer.effectDiscard(PeerCalls.use((calls) => calls.answer("greet", () => Effect.succeed("hello"))))
+      const greet = PeerCall.make({ name: "greet", reply: Schema.String })
+      const serve = Layer.effectDiscard(PeerCalls.use((calls) => greet.serve(calls, () => Effect.succeed("hello"))))
       const cluster = yield* TestCluster.make({ layer: () => serve, stopped: ["c"] })
-      yield* cluster.advance(0.75)
+      yield* cluster.advance(0.123456)
       yield* cluster.start("c")
       yield* cluster.advance("5 seconds")
-      const greet = PeerCalls.use((calls) => calls.call("c", "greet", null))
-      assert.strictEqual(yield* cluster.run("a", greet), "hello")
+      const asking = PeerCalls.use((calls) => greet.call(calls, "c", undefined))
+      assert.strictEqual(yield* cluster.run("a", asking), "hello")
     })
   )
 
