@@ -48,9 +48,9 @@ export const hangEngine = ({ nodes }: LeaseEngine) =>
     // Listed only now: a frozen parent neither starts nor reaps a child.
     const children = parents.flatMap(childrenOf)
     for (const pid of children) freeze(pid)
-    const pids = [...parents, ...children]
     return Effect.sync(() => {
-      for (const pid of pids) process.kill(pid, "SIGCONT")
+      // Children first: a parent that goes on reaps a child that had ended, whose id is then gone.
+      for (const pid of [...children, ...parents]) process.kill(pid, "SIGCONT")
     })
   })
 
