@@ -3,10 +3,9 @@ import { assert, it } from "vitest"
 import { callsReport, replay } from "../../src/calls/cli.ts"
 import { seedCount } from "../seedCount.ts"
 
-// A run takes a few seconds, and the first seeds cover each kind of change. Seed 16 fails: its keys are so busy that
-// their queues overflow in a deploy. docs/guarantees.md states that limit.
+// A run takes a few seconds, and the first seeds cover each kind of change.
 it.each([
-  { api: "kinds", skewMillis: 0, runs: Math.max(3, seedCount(15)) },
+  { api: "kinds", skewMillis: 0, runs: Math.max(3, seedCount(60)) },
   { api: "kinds", skewMillis: 10_000, runs: seedCount(10) },
   { api: "entities", skewMillis: 0, runs: seedCount(10) },
   { api: "runShards", skewMillis: 0, runs: seedCount(4) }

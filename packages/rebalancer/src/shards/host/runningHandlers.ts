@@ -5,7 +5,7 @@
  * and the room notifies ann. If ann's shard begins to leave in between, the notification waits for the next owner, who
  * waits for the join, which waits for the notification. But a shard that took every call would never become idle.
  *
- * So while handlers still run, a leaving shard takes a call from a shard, in any process, in three cases:
+ * So while handlers still run, a leaving shard takes a call from a shard, in any process, in four cases:
  *
  * 1. A handler from before its leaving is still running. It may depend on a worker, a finalizer or a starting shard, whose
  *    calls have no label.
@@ -13,6 +13,11 @@
  *    and the shard still becomes idle, because it takes nothing later than what it has.
  * 3. A handler may have waited too long for a call of this shard. That ends the deadlock in which earlier work waits in a
  *    key's queue behind later work. Async handlers have no labels, so they rely on it more often.
+ * 4. A call of this shard has waited 250 ms, and the new call is nested deeper than a running handler. With busy keys,
+ *    case 3 alone would let in a backlog of new work each time, and that work would deadlock again. But whoever holds
+ *    the key that a handler waits for usually calls deeper than that handler, so the shard can empty level by level.
+ *    Such a handler does not count for case 2, which would let the backlog in. And a level on which a handler has run
+ *    for 1 s takes no more calls, because slow handlers on several levels would add up.
  *
  * Cases 1 and 3 also take calls that no handler needs, and each of those must end before the shard can move. In the
  * first second that costs little, so case 3 applies after 250 ms: a longer stall can flood the queues of busy keys.
@@ -39,6 +44,7 @@ import {
 const earlyMillis = 1000
 const deadlockMillis = { early: 250, later: 2000 }
 const stuckMillis = 1000
+const slowMillis = 1000
 
 /** The handlers of all shards of one name in this process. */
 export class HandlerTotal {
@@ -67,6 +73,8 @@ export class RunningHandler implements CallOrigin {
   hasEnded = false
   /** Whether its shard took it while leaving. */
   isLate = false
+  /** Whether its shard took it only for its depth. */
+  isTakenForDepth = false
   readonly #shard: RunningHandlers
   #label: Label | undefined
   #calls = 0
@@ -98,8 +106,8 @@ export class RunningHandlers implements CallOrigin {
   readonly #total: HandlerTotal
   #running = 0
   #late = 0
-  /** Since when the leaving shard has waited for each of its handlers, the oldest first. */
-  #awaited: Map<RunningHandler, number> | undefined
+  /** Since when the leaving shard has waited for each of its handlers: by the length of their labels, the oldest first. */
+  #awaited: Array<Map<RunningHandler, number>> | undefined
   /** The one of them with the latest label, or undefined if it must be looked for. */
   #latest: RunningHandler | undefined
   /** The calls that the shard is waiting for, the oldest first. */
@@ -119,6 +127,7 @@ export class RunningHandlers implements CallOrigin {
     if (this.#total.running++ === 0) this.#total.isIdle.closeUnsafe()
     if (this.closedAtMillis === undefined) return handler
     handler.isLate = true
+    handler.isTakenForDepth = label !== undefined && !this.#isEarlier(label) && this.#isDeeper(label)
     this.#late++
     this.#total.late++
     this.#await(handler)
@@ -132,7 +141,7 @@ export class RunningHandlers implements CallOrigin {
       this.#late--
       this.#total.late--
     }
-    this.#awaited?.delete(handler)
+    this.#awaited?.[handler.label().length]?.delete(handler)
     if (this.#latest === handler) this.#latest = undefined
     if (--this.#total.running === 0) this.#total.isIdle.openUnsafe()
     if (--this.#running === 0) this.isIdle.openUnsafe()
@@ -159,30 +168,57 @@ export class RunningHandlers implements CallOrigin {
   /** Whether the leaving shard takes a call from a shard. `group` is set in the last process. */
   mayDependOn(label: Label, group: StopGroup | undefined): boolean {
     if (group !== undefined && (label.length > 0 || group().some(({ late, running }) => running > late))) return true
-    const latest = this.#findLatest()
-    if (latest !== undefined && !comesAfter(label, latest.label())) return true
+    if (this.#isEarlier(label) || this.#isDeeper(label)) return true
 
     const nowMillis = monotonicMillisOf(this.clock)
     const isEarly = nowMillis < (this.closedAtMillis ?? 0) + earlyMillis
-    // The call need not be a handler's own: it may wait for a worker, and async handlers call as `run` does.
-    const [{ sinceMillis: calledMillis = Infinity } = {}] = this.#ownCalls ?? []
+    const calledMillis = this.#calledMillis()
     if (!isEarly && nowMillis - Math.max(calledMillis, this.#progressMillis) < stuckMillis) return false
     if (this.#running > this.#late) return true
-    const [takenMillis = Infinity] = this.#awaited?.values() ?? []
+    const takenMillis = Math.min(...this.#takenMillis())
     return nowMillis - Math.max(takenMillis, calledMillis) >= deadlockMillis[isEarly ? "early" : "later"]
   }
 
+  #isEarlier(label: Label): boolean {
+    const latest = this.#findLatest()
+    return latest !== undefined && !comesAfter(label, latest.label())
+  }
+
+  #isDeeper({ length: depth }: Label): boolean {
+    const nowMillis = monotonicMillisOf(this.clock)
+    if (nowMillis - this.#calledMillis() < deadlockMillis.early) return false
+    const takenMillis = this.#takenMillis()
+    const isSlow = (sinceMillis: number) => nowMillis - sinceMillis >= slowMillis
+    return takenMillis.slice(0, depth).some(Number.isFinite) && !takenMillis.slice(depth).some(isSlow)
+  }
+
+  /** When the shard's oldest call began. It need not be a handler's: that may wait for a worker, or call as `run` does. */
+  #calledMillis(): number {
+    const [oldest] = this.#ownCalls ?? []
+    return oldest?.sinceMillis ?? Infinity
+  }
+
+  /** For each depth, since when the leaving shard has waited for its oldest handler. */
+  #takenMillis(): Array<number> {
+    return (this.#awaited ?? []).map(([oldest]) => oldest?.[1] ?? Infinity)
+  }
+
   #await(handler: RunningHandler): void {
-    ;(this.#awaited ??= new Map()).set(handler, monotonicMillisOf(this.clock))
     const label = handler.label()
-    if (this.#latest !== undefined && comesAfter(label, this.#latest.label())) this.#latest = handler
+    const levels = (this.#awaited ??= [])
+    while (levels.length <= label.length) levels.push(new Map())
+    levels[label.length]?.set(handler, monotonicMillisOf(this.clock))
+    if (this.#latest !== undefined && isAfter(handler, this.#latest)) this.#latest = handler
   }
 
   #findLatest(): RunningHandler | undefined {
     if (this.#latest !== undefined) return this.#latest
     let latest: RunningHandler | undefined
-    for (const handler of this.#awaited?.keys() ?? [])
-      if (latest === undefined || comesAfter(handler.label(), latest.label())) latest = handler
+    for (const level of this.#awaited ?? [])
+      for (const handler of level.keys()) if (isAfter(handler, latest)) latest = handler
     return (this.#latest = latest)
   }
 }
+
+const isAfter = (handler: RunningHandler, other: RunningHandler | undefined): boolean =>
+  !handler.isTakenForDepth && (other === undefined || comesAfter(handler.label(), other.label()))

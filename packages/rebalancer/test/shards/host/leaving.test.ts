@@ -90,6 +90,30 @@ describe("a leaving shard", () => {
     })
   )
 
+  it.effect("ends that deadlock soon after its first second too, if the later work calls deeper", () =>
+    quietly(function* () {
+      const { drain, here, join, send, there } = yield* start(serve({ oneAtATime: true }))
+      yield* send(Steps.call(here[0], [600]))
+      const earlier = yield* send(Steps.call(there[0], [400, [here[1], [900, [there[1], []]]]], patiently))
+      const back = [there[2], [[here[2], []]]]
+      const later = yield* send(Effect.delay(Steps.call(there[1], [800, back], patiently), 500))
+      assert.isBelow(yield* drain, 2000)
+      yield* Effect.forEach([earlier, later], join)
+    })
+  )
+
+  it.effect("moves in time under a steady load of slow handlers on two levels", () =>
+    quietly(function* () {
+      const { cluster, drain, here, send, there } = yield* start(serve())
+      const tree = Steps.call(here[0], [[there[0], [[here[1], [3000]]]]], patiently)
+      yield* send(Effect.repeat(Effect.forkScoped(tree), Schedule.spaced(300)))
+      const leaf = Steps.call(there[1], [[here[2], [3000], patiently]], patiently)
+      yield* send(Effect.repeat(Effect.forkScoped(leaf), Schedule.spaced(300)))
+      yield* cluster.advance("4 seconds")
+      assert.isBelow(yield* drain, 4700)
+    })
+  )
+
   it.effect("makes calls from outside wait for its next owner", () =>
     quietly(function* () {
       const run = (self) => Steps.answer(({ question }) => Effect.as(perform(question), self))
