@@ -14,6 +14,8 @@ export interface Target {
   readonly leader: Server
   /** Each of two faults gets its own. */
   readonly follower: Server
+  /** The members that an earlier fault has struck. */
+  readonly hurt?: ReadonlyArray<Server>
   /** A certificate that no client trusts. */
   readonly untrusted: TlsFiles
 }

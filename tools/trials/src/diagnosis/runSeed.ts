@@ -78,7 +78,8 @@ class Run {
     await this.#runRemedies(verdict.findings)
     // During a fault, a no may be mere caution, so only a yes can be proved wrong.
     const yes = [verdict, ...looksAtHurt].find(({ stop }) => stop.answer?.isOk === true)
-    const killsSpare = this.#remedies.length === 0 && yes !== undefined
+    const failsAnyway = this.#faults.some(({ refusesWrites }) => refusesWrites === true)
+    const killsSpare = this.#remedies.length === 0 && yes !== undefined && !failsAnyway
     if (killsSpare) await this.#prove(`check --without ${spare.name} during the faults`, [spare], yes.stop)
     await Promise.all([...repairs.map(async (repair) => repair()), killsSpare && spare.start()])
     await retry(() => engine.settle(servers))
@@ -112,8 +113,9 @@ class Run {
     const { followers, leader } = await engine.roles(servers)
     const repairs: Array<() => unknown> = []
     for (const [index, { inject, name, needsZones = false }] of plan.faults.entries()) {
-      const follower = followers.at(-index) as Server
-      const { repair, ...harm } = await inject({ servers, leader, follower, untrusted })
+      const hurt = servers.filter((server) => this.#isHurt(server))
+      const follower = followers.filter((server) => !hurt.includes(server)).at(-index) as Server
+      const { repair, ...harm } = await inject({ servers, leader, follower, hurt, untrusted })
       timeline.note(`fault: ${name} ${harm.members.join(" ")}`)
       this.#faults = [...this.#faults, { name, needsAgents: needsZones && !engine.hasZones, ...harm }]
       repairs.push(repair)

@@ -87,6 +87,7 @@ export const connectToRedis = (
         // A frozen server never closes its connection. We close it inside the promise, which goes on if the caller gives up.
         try: () =>
           client.call(command, ...words).catch((cause: Error) => {
+            if (!isReply(cause)) problem ??= cause
             if (!isReply(cause) || closesOn?.test(cause.message) === true) close()
             throw cause
           }),

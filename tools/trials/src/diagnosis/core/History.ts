@@ -44,6 +44,8 @@ export interface Harm {
   readonly words?: string
   /** Further members that the fault affects: they may be named. */
   readonly affected?: ReadonlyArray<string>
+  /** The client fails whichever members run, so it cannot show whether a stop was safe. */
+  readonly refusesWrites?: boolean
 }
 
 /** A fault that was injected. */

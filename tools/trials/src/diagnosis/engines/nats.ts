@@ -58,6 +58,7 @@ const ownFaults: ReadonlyArray<Fault> = [
       return {
         members: [],
         words: "LOGS.*(full|limit|max)|(full|limit|max).*LOGS",
+        refusesWrites: true,
         repair: () => retry(() => configure(leader, "UPDATE", logs))
       }
     }
@@ -77,6 +78,7 @@ const ownFaults: ReadonlyArray<Fault> = [
       return {
         members: [],
         words: "account.*(storage|limit)|storage.*(account|limit|used)",
+        refusesWrites: true,
         repair: () => remove(leader, "LARGE")
       }
     }

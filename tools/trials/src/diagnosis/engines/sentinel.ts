@@ -85,7 +85,14 @@ const atSentinel = (
 })
 
 const ownFaults: ReadonlyArray<Fault> = [
-  { name: "Sentinel killed", pairs: "any", inject: ({ servers }) => killed(sentinelsOf(servers)[2]) },
+  {
+    name: "Sentinel killed",
+    pairs: "any",
+    inject: ({ hurt = [], servers }) => {
+      const [, second, third] = sentinelsOf(servers)
+      return killed(hurt.includes(third) ? second : third)
+    }
+  },
   { name: "two Sentinels killed", inject: ({ servers }) => killed(...sentinelsOf(servers).slice(1)) },
   {
     ...atSentinel("Sentinel frozen", { causes: ["timedOut"] }, (sentinel) => sentinel.freeze()),
