@@ -117,7 +117,7 @@ export const MembershipSection = sectionBy({
     profile: withDefault(
       oneOf("lan", "wan", "local", "fast"),
       "lan",
-      "SWIM: timing for a kind of network: `lan`, `wan`, `local` (one machine) or `fast`, which detects deaths sooner and sends more packets. Use the same value on every node."
+      "SWIM: timing for a kind of network: `lan`, `wan`, `local` (one machine) or `fast`, which detects deaths sooner, with more packets and more false alarms. Use the same value on every node."
     )
   },
   cases: modes,
