@@ -101,6 +101,7 @@ it("opens a port only when told to, and ends its connections only in a drain or 
   await set({ ...route, action: "keep" })
   assert.isFalse(await isOpen())
   const squatter = createServer().listen(route.listen)
+  await once(squatter, "listening")
   assert.deepStrictEqual(await set(route), [{ isOpen: false, problem: "the port is in use" }])
   squatter.close()
   await eventually(isOpen, Boolean)
