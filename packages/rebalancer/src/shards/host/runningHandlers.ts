@@ -15,9 +15,9 @@
  *    key's queue behind later work. Async handlers have no labels, so they rely on it more often.
  * 4. A call of this shard has waited 250 ms, and the new call is nested deeper than a running handler. With busy keys,
  *    case 3 alone would let in a backlog of new work each time, and that work would deadlock again. But whoever holds
- *    the key that a handler waits for usually calls deeper than that handler, so the shard can empty level by level.
- *    Such a handler does not count for case 2, which would let the backlog in. And a level on which a handler has run
- *    for 1 s takes no more calls, because slow handlers on several levels would add up.
+ *    the key that a handler waits for usually calls deeper than that handler, so the shard can empty level by level. A
+ *    handler taken this way does not count for case 2, which would let the backlog in. And this case applies only below
+ *    the deepest handler that has run for 1 s, because slow handlers on several levels would add up.
  *
  * Cases 1 and 3 also take calls that no handler needs, and each of those must end before the shard can move. In the
  * first second that costs little, so case 3 applies after 250 ms: a longer stall can flood the queues of busy keys.
