@@ -71,6 +71,31 @@ it.effect("soon repeats a failed attempt while the group refuses writes", () =>
   })
 )
 
+it.effect("reads a database at each poll from the start of its group's alarm to the end, and the others seldom", () =>
+  Effect.gen(function* () {
+    let hasAlarm = false
+    let poll
+    const asked = []
+    const read = (group) => Effect.sync(() => (asked.push(group), database(20, 20, { hasAlarm })))
+    const { reported } = yield* watchStorage(
+      { engine: { members: Effect.succeed({ storage: { read } }) }, host: { canFound: true } },
+      {
+        last: () => ["t1", "t2"].map((group) => ({ group, name: "a", defragment: true, isRunning: true })),
+        hasAlarm: (group) => hasAlarm && group === "t1",
+        afterEachPoll: (work) => Effect.sync(() => (poll = work))
+      }
+    )
+    hasAlarm = true
+    yield* poll
+    assert.deepStrictEqual(reported(), { storage: [{ ...replica, state: "roomy" }] })
+    hasAlarm = false
+    yield* poll
+    assert.isUndefined(reported())
+    yield* Effect.replicateEffect(poll, 4)
+    assert.deepStrictEqual(asked, ["t1", "t1", "t1", "t2"])
+  })
+)
+
 const ids = ["a", "b", "c"]
 
 /** Each group has the states of its replicas on a, b and c. a leads. */

@@ -43,6 +43,8 @@ export interface LocalReplicas extends PollSignal {
   readonly symptoms: Symptoms
   /** All that the node knows of its replicas now. It asks nobody. */
   readonly observed: () => ReadonlyArray<NodeReport["replicas"][number] & Listed[number]>
+  /** Whether the group's status showed an alarm at the last poll. */
+  readonly hasAlarm: (group: string) => boolean
   readonly planStart: KeptSettings["planStart"]
   restartHung(replica: Named): Effect.Effect<void, ReplicaFailure>
   noteStart(replica: Named): Effect.Effect<void>
@@ -111,6 +113,7 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
     ...Struct.pick(listing, ["last", "list", "noteStopFailure", "reportBackups"]),
     observed,
     symptoms,
+    hasAlarm: views.hasAlarm,
     ...signal,
     restartHung: hangs.restart,
     planStart: kept.planStart,

@@ -48,6 +48,7 @@ export const makeViews = ({ engine, observer, settings }: ViewInputs) => {
         if (seen.trouble === undefined && unseen.delete(seen.group)) note(seen.group, seenAtMillis, seen)
       yield* Effect.forEach(unseen, read, { concurrency: 16, discard: true })
     }),
+    hasAlarm: (group: string): boolean => (views.get(group)?.seen?.alarms ?? []).length > 0,
     of: ({ group, name }: { readonly group: string; readonly name: string }): LocalView | undefined => {
       const seen = views.get(group)?.seen
       return seen?.self === name ? viewOf(seen) : undefined

@@ -36,14 +36,15 @@ export const watchStorage = Effect.fnUntraced(function* (node: LocalNode, local:
     if ((yield* monotonicMillis) > (own.failure?.atMillis ?? 0) + retryMillisOf(own)) own.failure = undefined
     return own
   })
+  const isOrWasFull = (replica: Named) =>
+    local.hasAlarm(replica.group) || known.get(keyOf(replica))?.now?.hasAlarm === true
   let polls = 0
   const poll = Effect.gen(function* () {
-    const hasAlarm = [...known.values()].some(({ now }) => now?.hasAlarm === true)
     polls += 1
-    if (polls % (hasAlarm ? 2 : pollsPerReading) !== 0) return
     const keys = new Set(local.last().map(keyOf))
     for (const key of known.keys()) if (!keys.has(key)) known.delete(key)
-    yield* Effect.forEach(watched(), read, { concurrency: 4, discard: true })
+    const due = polls % pollsPerReading === 0 ? watched() : watched().filter(isOrWasFull)
+    yield* Effect.forEach(due, read, { concurrency: 4, discard: true })
   })
   if (node.host.canFound) yield* local.afterEachPoll(poll)
   return {
