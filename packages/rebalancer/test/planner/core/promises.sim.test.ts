@@ -113,6 +113,21 @@ describe("plans that are carried out until one is empty", () => {
     assert.isDefined(followPlans({ dimensions: ["bytes", "cpu"], nodes, shards }, settings).plan.rest)
   })
 
+  it("don't take back the room for a missing replica by a handover in a scattered tenant", () => {
+    const limits = { c: [0], d: [51], e: [90], f: [17], g: [26] }
+    const capacities = { a: [1], b: [1], c: [4] }
+    const nodes = "abcdefg".split("").map((id) => ({ id, capacity: capacities[id], limit: limits[id] }))
+    const shards = [
+      { replicas: ["g", "e", "b"], load: [13], followerLoad: [14] },
+      { replicas: ["a", "e", "f"], load: [37], followerLoad: [7] },
+      { replicas: ["a", "b"], load: [41], wanted: 3 },
+      { replicas: ["d", "c", "e"], load: [40], followerLoad: [29] }
+    ]
+    const tenants = [{ nodesMax: 3, shards: [0, 1, 2, 3] }]
+    const { cluster } = followPlans({ dimensions: ["bytes"], nodes, shards, tenants }, { maxMoves: 1 })
+    assert.lengthOf(cluster.shards[2].replicas, 3)
+  })
+
   it("balance one move at a time", () => {
     const shards = [9, 8, 7, 6, 5, 4, 3, 2, 1].map((load) => ({ replicas: ["a"], load: [load] }))
     const nodes = [{ id: "a" }, { id: "b" }, { id: "c" }]

@@ -161,8 +161,12 @@ const startsWell = ({ before, imbalance, snapshot: { movesAtOnce } }: Task, { sc
   return isProgress(before, { ...scheduled, order, load: loadAfter(before, scheduled.moves, order) }, imbalance)
 }
 
+/** A handover has the cause of its shard, but it leaves every copy in place, so it repairs no tenant and no domain. */
 const hasRepair = ({ causeOf, scheduled: { moves, order } }: Draft): boolean =>
-  order.some((index) => causeOf(moves.shard[index]!, moves.from[index]!) !== "balance")
+  order.some((index) => {
+    const cause = causeOf(moves.shard[index]!, moves.from[index]!)
+    return cause !== "balance" && !(moves.isHandOver[index] === 1 && (cause === "tenant" || cause === "domain"))
+  })
 
 /**
  * A search for runs makes no room for later repairs, so its plans are exempt. They may relieve a node that is over its
