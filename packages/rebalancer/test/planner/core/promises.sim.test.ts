@@ -128,6 +128,18 @@ describe("plans that are carried out until one is empty", () => {
     assert.lengthOf(cluster.shards[2].replicas, 3)
   })
 
+  it("gather a tenant at one of its pins if they name more nodes than it may use", () => {
+    const nodes = [{ id: "a" }, { id: "b" }, { id: "c" }]
+    const shards = ["a", "b", "b", "a"].map((on) => ({ replicas: [on], load: [1] }))
+    const tenants = [{ nodesMax: 1, shards: [0, 1, 2, 3] }]
+    const pins = [
+      { shard: 0, node: "b" },
+      { shard: 2, node: "a" }
+    ]
+    const { cluster } = followPlans({ dimensions: ["bytes"], nodes, shards, tenants, pins }, { maxMoves: 1 })
+    assert.oneOf(cluster.shards.map(({ replicas }) => replicas).join(""), ["aaaa", "bbbb"])
+  })
+
   it("balance one move at a time", () => {
     const shards = [9, 8, 7, 6, 5, 4, 3, 2, 1].map((load) => ({ replicas: ["a"], load: [load] }))
     const nodes = [{ id: "a" }, { id: "b" }, { id: "c" }]

@@ -250,6 +250,9 @@ const followPins = ({ layout }: Search, move: Move): void => {
     const leading = shard * copies
     if (pin < 0 || open[pin] === 0 || home[leading] === pin) continue
     if (home[leading]! < 0 && rules.leavesOrphans === true) continue
+    // If a tenant's pins name more nodes than it may use, its repair would take the copy away from this one again.
+    const isOutranked = tenantAllows(layout, leading, pin, true) && !tenantAllows(layout, leading, pin)
+    if (isOutranked && copyOn(layout, leading, pin) < 0) continue
     const bring = (row: number): boolean => {
       if (!mayStep(layout, row, pin, true)) return move(row, (node) => node === pin)
       takeStep(layout, row, pin)
