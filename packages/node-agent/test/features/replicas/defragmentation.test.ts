@@ -74,7 +74,7 @@ it.effect("soon repeats a failed attempt while the group refuses writes", () =>
 it.effect("reads a database at each poll from the start of its group's alarm to the end, and the others seldom", () =>
   Effect.gen(function* () {
     let hasAlarm = false
-    let poll
+    let poll = Effect.void
     const asked = []
     const read = (group) => Effect.sync(() => (asked.push(group), database(20, 20, { hasAlarm })))
     const { reported } = yield* watchStorage(
