@@ -136,8 +136,26 @@ describe("plans that are carried out until one is empty", () => {
       { shard: 0, node: "b" },
       { shard: 2, node: "a" }
     ]
-    const { cluster } = followPlans({ dimensions: ["bytes"], nodes, shards, tenants, pins }, { maxMoves: 1 })
+    const { cluster, plan } = followPlans({ dimensions: ["bytes"], nodes, shards, tenants, pins }, { maxMoves: 1 })
     assert.oneOf(cluster.shards.map(({ replicas }) => replicas).join(""), ["aaaa", "bbbb"])
+    assert.match(JSON.stringify(plan.rest), /shard (0 is pinned to b|2 is pinned to a), which cannot take it/)
+  })
+
+  it("don't count a move as a repair if only the moves that were cut off would make it one", () => {
+    const domains = ["01", "02", "11", "20", "20", "21", "22"]
+    const capacities = [undefined, [2], undefined, [2], [3], [2], [2]]
+    const nodes = domains.map((path, id) => ({ id: `${id}`, domains: path.split(""), capacity: capacities[id] }))
+    const loads = [34, 14, 33, 42, 30, 5, 18, 31, 55, 45, 11, 35, 38]
+    const sizes = [3, 7, 7, 3, 9, 9, 7, 6, 6, 0, 9, 8, 9]
+    const shards = "2 23 4 3 6 0 5142 3 0 1046 3 405 516"
+      .split(" ")
+      .map((on, shard) => ({ replicas: on.split(""), load: [loads[shard]], size: sizes[shard] }))
+    const tenants = [
+      { perNodeMax: 2, nodesMax: 4, shards: [0, 1, 4, 10, 12] },
+      { perNodeMax: 3, shards: [2, 5, 6, 7, 9] }
+    ]
+    const cluster = { dimensions: ["bytes"], nodes, shards, tenants, resting: [2], amounts: ["bytes"] }
+    assert.isDefined(followPlans(cluster, { maxMoves: 1, seed: 275, start: 0.3, settle: 0.1 }).plan.rest)
   })
 
   it("balance one move at a time", () => {

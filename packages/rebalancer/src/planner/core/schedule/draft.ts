@@ -4,7 +4,7 @@
  */
 import { type Imbalance, rounding } from "../balance/progress.ts"
 import { relieveTogether, sequenceGains } from "../balance/relieve.ts"
-import { fullestIn, type Layout, restore, standingOf } from "../model/layout.ts"
+import { fullestIn, type Layout, restore, standingOf, takeStep } from "../model/layout.ts"
 import type { ExplainedPlan, MoveCause } from "../model/plan.ts"
 import { type Search, startSearch } from "../model/search.ts"
 import type { PlannerSettings } from "../model/settings.ts"
@@ -161,23 +161,31 @@ const startsWell = ({ before, imbalance, snapshot: { movesAtOnce } }: Task, { sc
   return isProgress(before, { ...scheduled, order, load: loadAfter(before, scheduled.moves, order) }, imbalance)
 }
 
-/** A handover has the cause of its shard, but it leaves every copy in place, so it repairs no tenant and no domain. */
-const hasRepair = ({ causeOf, scheduled: { moves, order } }: Draft): boolean =>
-  order.some((index) => {
-    const cause = causeOf(moves.shard[index]!, moves.from[index]!)
-    return cause !== "balance" && !(moves.isHandOver[index] === 1 && (cause === "tenant" || cause === "domain"))
-  })
+/**
+ * A move has the cause of its shard in the whole search, so the cause proves nothing once other moves are cut off.
+ * Suppose that shard 4 follows its tenant from a to b, because shard 12 leaves a. Without the move of shard 12, that
+ * scatters the tenant, and the next plan moves shard 4 back. So a part of a plan must leave less to repair.
+ */
+const hasRepair = ({ before }: Task, draft: Draft): boolean => {
+  const { moves, order } = draft.scheduled
+  if (order.every((index) => draft.causeOf(moves.shard[index]!, moves.from[index]!) === "balance")) return false
+  if (isWhole(draft) || order.some((index) => before.closing[moves.from[index]!] !== 0)) return true
+  const after = { ...before, ...standingOf(before), guests: before.guests.map(() => []) }
+  for (const index of order)
+    takeStep(after, after.home.indexOf(moves.from[index]!, moves.shard[index]! * after.copies), moves.to[index]!)
+  return amountUnmet(after) < amountUnmet(before) - rounding
+}
 
 /**
  * A search for runs makes no room for later repairs, so its plans are exempt. They may relieve a node that is over its
  * limit as they fill a new one, and a repair in their place would scatter thousands of small shards.
  */
-const onlyBalancesBesideUnmet = ({ before, snapshot }: Task, draft: Draft): boolean =>
-  snapshot.prefersRuns !== true &&
+const onlyBalancesBesideUnmet = (task: Task, draft: Draft): boolean =>
+  task.snapshot.prefersRuns !== true &&
   draft.scheduled.order.length > 0 &&
-  (before.rules.limits ?? before.rules.tenants) !== undefined &&
-  !hasRepair(draft) &&
-  amountUnmet(before) > 0
+  (task.before.rules.limits ?? task.before.rules.tenants) !== undefined &&
+  !hasRepair(task, draft) &&
+  amountUnmet(task.before) > 0
 
 /** The first kind of repair that has moves by itself, or else a sequence of repairs that fits into one plan. */
 const draftRepair = (task: Task): Draft | undefined => {
@@ -191,7 +199,8 @@ const draftRepair = (task: Task): Draft | undefined => {
       const draft = draftOf(task, { mended })
       if (isWithoutChains !== true && stopsAfterHandover(task, draft)) continue
       // Room for a repair that never follows would be taken back by the next plan.
-      if (hasRepair(draft) || (draft.scheduled.order.length > 0 && hasRepair(draftOf(uncut, { mended })))) return draft
+      if (hasRepair(task, draft) || (draft.scheduled.order.length > 0 && hasRepair(task, draftOf(uncut, { mended }))))
+        return draft
       if (draft.scheduled.moves.count === 0) break
     }
   }
