@@ -122,9 +122,12 @@ const causesIn =
     return to !== undefined && rules.pins.get(shard) === to ? "pinned" : cause
   }
 
+/** Whether a copy that moves from this node needs a home: the node is closing, or the copy is new and `from` is -1. */
+const needsHome = ({ closing }: Layout, from: number): boolean => from < 0 || closing[from] !== 0
+
 /** Whether the moves give a copy a home that it needs, take load from above a limit, or improve the balance. */
 const isProgress = (before: Layout, { load, moves, order }: Schedule, imbalance: Imbalance): boolean => {
-  if (order.some((index) => before.closing[moves.from[index]!] !== 0)) return true
+  if (order.some((index) => needsHome(before, moves.from[index]!))) return true
   if (excessOf(before, load) < excessOf(before, before.load) - rounding) return true
   const after = { ...before, load }
   let gain = 0
@@ -140,14 +143,10 @@ const isUseful = ({ before, imbalance, layout }: Task, draft: Draft): boolean =>
  * Whether the search found homes for copies, but the plan has none of those moves. Its other moves might fill the room
  * that an earlier plan made for them.
  */
-const postponesRepairs = ({ before, unsettled }: Task, { scheduled: { moves, order } }: Draft): boolean => {
-  const needsHome = (from: number): boolean => before.closing[from] !== 0
-  return (
-    unsettled.shards.size === 0 &&
-    moves.from.subarray(0, moves.count).some(needsHome) &&
-    !order.some((index) => needsHome(moves.from[index]!))
-  )
-}
+const postponesRepairs = ({ before, unsettled }: Task, { scheduled: { moves, order } }: Draft): boolean =>
+  unsettled.shards.size === 0 &&
+  moves.from.subarray(0, moves.count).some((from) => needsHome(before, from)) &&
+  !order.some((index) => needsHome(before, moves.from[index]!))
 
 /** A caller that makes only the first moves must not get half of an exchange, which its next plan would undo. */
 const startsWell = ({ before, imbalance, snapshot: { movesAtOnce } }: Task, { scheduled }: Draft): boolean => {
@@ -169,7 +168,7 @@ const startsWell = ({ before, imbalance, snapshot: { movesAtOnce } }: Task, { sc
 const hasRepair = ({ before }: Task, draft: Draft): boolean => {
   const { moves, order } = draft.scheduled
   if (order.every((index) => draft.causeOf(moves.shard[index]!, moves.from[index]!) === "balance")) return false
-  if (isWhole(draft) || order.some((index) => before.closing[moves.from[index]!] !== 0)) return true
+  if (isWhole(draft) || order.some((index) => needsHome(before, moves.from[index]!))) return true
   const after = { ...before, ...standingOf(before), guests: before.guests.map(() => []) }
   for (const index of order)
     takeStep(after, after.home.indexOf(moves.from[index]!, moves.shard[index]! * after.copies), moves.to[index]!)
