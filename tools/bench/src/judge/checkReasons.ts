@@ -97,6 +97,9 @@ const checkStranded = (cluster: Cluster, { stranded }: ExplainedPlan, demand: De
   }
 }
 
+const awaitsRepair = (cluster: Cluster, { replicas, wanted }: Cluster["shards"][number]): boolean =>
+  wanted !== undefined && (replicas.length < wanted || replicas.some((id) => isLeaving(nodeOf(cluster, id))))
+
 const checkHot = (cluster: Cluster, { dimension, node, ratio, reason }: HotNode, demand: Demand): void => {
   const d = cluster.dimensions.indexOf(dimension)
   const shareOf = (shard: number) => costOn(at(cluster.shards, shard), node, d) / fairShare(cluster, node, d)
@@ -105,8 +108,10 @@ const checkHot = (cluster: Cluster, { dimension, node, ratio, reason }: HotNode,
     demand(Math.abs(reason.share - shareOf(reason.shard)) < 1e-6, "oneShard has a false share")
     demand(reason.share > 1, "oneShard blames a shard that fits into a fair share")
   } else if (reason._tag === "shardsRest") {
-    const pinned = cluster.pins.filter(({ shard }) => shareOf(shard) > 0)
-    demand(reason.shards === pinned.length, "shardsRest counts shards that are free to move")
+    const resting = cluster.shards.filter(
+      (one, shard) => shareOf(shard) > 0 && (pinOf(cluster, shard) !== undefined || awaitsRepair(cluster, one))
+    )
+    demand(reason.shards === resting.length, "shardsRest counts shards that are free to move")
   } else demand(reason._tag === "noBetterHome", `the last plan gives the reason ${reason._tag}`)
   // Whatever the reason, no single step may lower the node by a tenth. Only a copy's data can outweigh such a gain.
   const steps = cluster.shards

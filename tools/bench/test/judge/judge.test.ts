@@ -1,5 +1,5 @@
 import * as planner from "@coterie/rebalancer"
-import { assert, describe, it } from "vitest"
+import { assert, describe, it, vi } from "vitest"
 
 import { judge } from "../../src/judge/judge.ts"
 
@@ -31,6 +31,12 @@ describe("the planner", () => {
 
   it.each([284, 928])("gives the true cause when a pinned shard moves elsewhere, with seed %i", (seed) => {
     assert.isEmpty(judge(planner, seed).findings)
+  })
+
+  it("says that a hot node's shards stay because they are waiting for a repair", () => {
+    const planShards = vi.fn(planner.planShards)
+    assert.isEmpty(judge({ ...planner, planShards }, 7238).findings)
+    assert.match(planShards.mock.results.at(-1).value.hot.map(planner.sayHotNode).join(), /waiting for a repair/)
   })
 
   it.each([614, 1128, 1769, 4507, 4591])(

@@ -15,7 +15,7 @@ export const sayHotNode = ({ dimension, node, ratio, reason, unit = "shard" }: H
     case "laterPlan":
       return `${hot}: this plan has reached its limit of moves; the next plan continues`
     case "shardsRest":
-      return `${hot}: ${reason.shards} of its ${unit}s are pinned, moving, or recently moved`
+      return `${hot}: ${reason.shards} of its ${unit}s are pinned, moving, recently moved, or waiting for a repair`
     case "uncertain":
       return `${hot}: this may be noise, and the next readings will tell`
     case "noBetterHome":

@@ -74,7 +74,7 @@ export type StayReason =
   | { readonly _tag: "oneShard"; readonly shard: number; readonly name?: string; readonly share: number }
   /** The rest follows in later plans; this one has as many moves as it may. */
   | { readonly _tag: "laterPlan" }
-  /** Its shards are pinned, moving already, or moved a moment ago. */
+  /** Its shards are pinned, moving, recently moved, or waiting for a repair. */
   | { readonly _tag: "shardsRest"; readonly shards: number }
   /** It may be noise; the next readings tell. */
   | { readonly _tag: "uncertain" }
