@@ -1,5 +1,5 @@
 import * as planner from "@coterie/rebalancer"
-import { assert, describe, it, vi } from "vitest"
+import { assert, describe, it } from "vitest"
 
 import { judge } from "../../src/judge/judge.ts"
 
@@ -34,9 +34,10 @@ describe("the planner", () => {
   })
 
   it("says that a hot node's shards stay because they are waiting for a repair", () => {
-    const planShards = vi.fn(planner.planShards)
-    assert.isEmpty(judge({ ...planner, planShards }, 7238).findings)
-    assert.match(planShards.mock.results.at(-1).value.hot.map(planner.sayHotNode).join(), /waiting for a repair/)
+    let last
+    const { findings } = judge(spoiled({ output: (plan) => (last = plan) }), 7238)
+    assert.isEmpty(findings)
+    assert.match(last.hot.map(planner.sayHotNode).join(), /waiting for a repair/)
   })
 
   it.each([614, 1128, 1769, 4507, 4591])(
