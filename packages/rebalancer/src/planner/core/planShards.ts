@@ -55,12 +55,10 @@ export interface PlanShardsSettings extends Partial<PlannerSettings> {
 
 /** Plans from a valid snapshot. Equal snapshots and settings give equal plans on every machine. */
 export const planShards = (snapshot: ClusterSnapshot, changes?: PlanShardsSettings): ExplainedPlan => {
-  const plain = makeLayout(snapshot)
   const penaltyOf = changes?.penaltyOf ?? undefined
   if (penaltyOf !== undefined && typeof penaltyOf !== "function")
     throw new RangeError(`the planner's setting penaltyOf is ${show(penaltyOf)}: it must be a function of a move`)
-  const penalty = penaltyOf && indexPenalty(snapshot, penaltyOf)
-  const layout = penalty ? { ...plain, rules: { ...plain.rules, penalty } } : plain
+  const layout = makeLayout(snapshot, penaltyOf && indexPenalty(snapshot, penaltyOf))
   return planLayout({ snapshot, layout, bounds: lowerBounds(layout) }, withDefaults(changes))
 }
 

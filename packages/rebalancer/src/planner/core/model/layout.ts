@@ -6,7 +6,7 @@
  * is a node's fair share of the load that can be spread, given its capacity.
  */
 import { takersIn } from "./backoff.ts"
-import type { Layout } from "./layoutModel.ts"
+import type { Layout, Rules } from "./layoutModel.ts"
 import { afterPending, countCopies } from "./pending.ts"
 import { copyOn, makeRules } from "./rules.ts"
 import { capacitiesIn, type ClusterSnapshot, mustBeEmptied, type ShardColumns, type SnapshotNode } from "./snapshot.ts"
@@ -14,7 +14,7 @@ import { capacitiesIn, type ClusterSnapshot, mustBeEmptied, type ShardColumns, t
 export type { Layout } from "./layoutModel.ts"
 
 /** Builds the working copy. */
-export const makeLayout = (snapshot: ClusterSnapshot): Layout => {
+export const makeLayout = (snapshot: ClusterSnapshot, penalty?: Rules["penalty"]): Layout => {
   const { dimensions, nodes, shards } = snapshot
   const replicas = afterPending(snapshot)
   const unreadable = new Uint8Array(nodes.length)
@@ -45,7 +45,7 @@ export const makeLayout = (snapshot: ClusterSnapshot): Layout => {
     tenantCopies: new Int32Array((snapshot.tenants?.length ?? 0) * nodes.length),
     ...groupByNode(replicas, nodes.length),
     guests: nodes.map(() => []),
-    rules: makeRules(snapshot)
+    rules: makeRules(snapshot, penalty)
   }
   setFairShares(layout, addUpLoads(layout), nodes)
   return layout

@@ -79,6 +79,12 @@ export interface Rules {
     layout: Layout,
     move: { readonly row: number; readonly from: number; readonly to: number; readonly isRepair: boolean }
   ) => number
+  /** Whether a copy can break a rule where it is, on a node that may keep its copies. */
+  readonly mayMisplace: boolean
+  /** Whether copies compete for room, so that one may have to give way to another. */
+  readonly isRoomScarce: boolean
+  /** Whether a rule other than the limits may allow a move only after other moves. */
+  readonly dependsOnOrder: boolean
 }
 
 /** The failure domains of one level, for instance racks. */

@@ -4,17 +4,19 @@ import type { DomainLevel, Layout, Rules } from "./layoutModel.ts"
 import { wasOn } from "./penalty.ts"
 import { afterPending, countCopies } from "./pending.ts"
 import type { ClusterSnapshot } from "./snapshot.ts"
-import { makeTenants, tenantAllows } from "./tenants.ts"
+import { makeTenants, suitsTenant, tenantAllows } from "./tenants.ts"
 
 export type { DomainLevel, Rules } from "./layoutModel.ts"
 
 /** Indexes the constraints. */
-export const makeRules = (snapshot: ClusterSnapshot): Rules => {
+export const makeRules = (snapshot: ClusterSnapshot, penalty?: Rules["penalty"]): Rules => {
   const { dimensions, nodes, pending = [], pins = [], resting = [], shards } = snapshot
   const indexes = new Map(nodes.map(({ id }, index) => [id, index]))
   const depth = shards.copies === 1 ? 0 : Math.max(0, ...nodes.map(({ domains = [] }) => domains.length))
   const hasLimits = nodes.some(({ limit }) => limit !== undefined)
   const avoids = avoidedIn(snapshot)
+  const tenants = makeTenants(snapshot)
+  const mayMisplace = tenants !== undefined || depth > 0
   return {
     levels: Array.from({ length: depth }, (_, level) => domainLevel(snapshot, level)),
     wanted: reachableCounts(snapshot),
@@ -31,7 +33,11 @@ export const makeRules = (snapshot: ClusterSnapshot): Rules => {
       : undefined,
     isAmount: dimensions.map((dimension) => snapshot.amounts?.includes(dimension) === true),
     avoids: avoids && ((shard, node) => avoids(shard, nodes[node]!.id)),
-    tenants: makeTenants(snapshot)
+    tenants,
+    ...(penalty && { penalty }),
+    mayMisplace,
+    isRoomScarce: hasLimits || tenants !== undefined,
+    dependsOnOrder: mayMisplace || penalty !== undefined
   }
 }
 
@@ -142,10 +148,10 @@ export const repairPenalty = (layout: Layout, row: number, to: number): number =
 
 /** Whether the copy may take the lead: its node is open, and neither it nor the leader's node goes over a limit. */
 export const mayLead = (layout: Layout, row: number): boolean => {
-  const { copies, dimensions, follow, home, lead, load, open, rules } = layout
+  const { copies, dimensions, follow, home, lead, load, rules } = layout
   const from = home[row - (row % copies)]!
   const to = home[row]!
-  if (open[to] !== 1 || isAvoided(layout, row, to)) return false
+  if (!admits(layout, Math.floor(row / copies), to)) return false
   const first = Math.floor(row / copies) * dimensions
   for (let d = 0; rules.limits !== undefined && d < dimensions; d++) {
     const extra = lead[first + d]! - follow[first + d]!
@@ -167,11 +173,27 @@ export const isAtPin = ({ copies, home, rules }: Layout, row: number): boolean =
 export const mayHold = (layout: Layout, row: number, node: number): boolean =>
   obeysRules(layout, row, node, true) && repairPenalty(layout, row, node) < Infinity
 
-const isAvoided = ({ copies, rules }: Layout, row: number, node: number): boolean =>
-  rules.avoids !== undefined && rules.avoids(Math.floor(row / copies), node)
+/** Whether the node may be given a copy of the shard, or its leadership, as far as the node's own state decides. */
+export const admits = ({ open, rules }: Layout, shard: number, node: number): boolean =>
+  open[node] === 1 && (rules.avoids === undefined || !rules.avoids(shard, node))
+
+/** Whether a repair could leave the copy on the node, or bring it there, once all other copies have made way. */
+export const mayEverHold = (layout: Layout, row: number, node: number): boolean => {
+  const shard = Math.floor(row / layout.copies)
+  if (!suitsTenant(layout, shard, node)) return false
+  if (layout.home[row] === node) return layout.open[node] === 1
+  return admits(layout, shard, node) && repairPenalty(layout, row, node) < Infinity
+}
+
+/**
+ * Whether any follower may lead the shard for a while. A pin names the only leader, and under limits the search has
+ * kept no room for the extra load of another leader.
+ */
+export const mayHaveStandIn = ({ follow, lead, rules }: Layout, shard: number): boolean =>
+  !rules.pins.has(shard) && (rules.limits === undefined || lead === follow)
 
 const obeysRules = (layout: Layout, row: number, node: number, isRepair = false): boolean => {
-  if (layout.open[node] === 0 || layout.home[row] === node || isAvoided(layout, row, node)) return false
+  if (layout.home[row] === node || !admits(layout, Math.floor(row / layout.copies), node)) return false
   const { levels, limits } = layout.rules
   if (limits !== undefined && exceeds(layout, limits, row, node)) return false
   if (!tenantAllows(layout, row, node, isRepair)) return false

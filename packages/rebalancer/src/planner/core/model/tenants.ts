@@ -27,6 +27,12 @@ export const makeTenants = ({ nodes, pins = [], shards, tenants = [] }: ClusterS
 const suits = ({ forbids = [], requires = [] }: Tenant, { attributes = [] }: SnapshotNode): boolean =>
   requires.every((name) => attributes.includes(name)) && !forbids.some((name) => attributes.includes(name))
 
+/** Whether the node has the attributes that the shard's tenant asks for. */
+export const suitsTenant = ({ nodes, rules: { tenants } }: Layout, shard: number, node: number): boolean => {
+  const tenant = tenants?.ofShard[shard] ?? -1
+  return tenant < 0 || tenants!.suits[tenant * nodes + node] === 1
+}
+
 /**
  * Whether the copy's tenant lets it be on the node, with all other copies where they are. A tenant on too many nodes
  * allows only those where it gathers. Those may be full, so a repair may use any node that spreads it no further.

@@ -29,7 +29,7 @@ export const findStranded = (layout: Layout, snapshot: ClusterSnapshot): Explain
 export const countMisplaced = (layout: Layout): number => {
   const { copies, home, rules } = layout
   let count = [...rules.pins].filter(([shard, node]) => home[shard * copies] !== node).length
-  if (rules.tenants === undefined && rules.levels.length === 0) return count
+  if (!rules.mayMisplace) return count
   for (const [row, node] of home.entries()) {
     if (node < 0) continue
     if (!tenantAllows(layout, row, node)) count++

@@ -8,7 +8,7 @@
  * The choice ignores all load that can make way. So it stays the same from one plan to the next.
  */
 import { firstLoadOf, type Layout } from "../model/layout.ts"
-import { repairPenalty } from "../model/rules.ts"
+import { mayEverHold } from "../model/rules.ts"
 
 /** Returns the layout with `gathersAt` in its rules. Both share their placement. */
 export const withGatherings = (layout: Layout): Layout => {
@@ -20,18 +20,17 @@ export const withGatherings = (layout: Layout): Layout => {
     if (tenants.nodesMax[tenant] === 1) rowsOf[tenant]!.push(shard * copies)
   const pinned = Map.groupBy(rules.pins, ([, node]) => node)
   const pinnedRows = (node: number) => (pinned.get(node) ?? []).map(([shard]) => shard * copies)
-  const gathersAt = Int32Array.from(rowsOf, (rows, tenant) => bestNode(layout, tenant, rows, pinnedRows))
+  const gathersAt = Int32Array.from(rowsOf, (rows) => bestNode(layout, rows, pinnedRows))
   return { ...layout, rules: { ...rules, tenants: { ...tenants, gathersAt } } }
 }
 
 /** -1 if the tenant is together or has a pin, or if no node can hold it. */
 const bestNode = (
   layout: Layout,
-  tenant: number,
   rows: ReadonlyArray<number>,
   pinnedRows: (node: number) => ReadonlyArray<number>
 ): number => {
-  const { closing, copies, dimensions, home, lead, nodes, open, perShare, rules } = layout
+  const { closing, copies, dimensions, home, lead, nodes, perShare, rules } = layout
   const byNode = Map.groupBy(rows, (row) => home[row]!)
   const counts = [...byNode].flatMap(([node, { length }]) => (closing[node] === 0 ? length : []))
   if (counts.length < 2 || rows.some((row) => rules.pins.has(row / copies))) return -1
@@ -42,8 +41,7 @@ const bestNode = (
   for (let node = 0; node < nodes; node++) {
     const count = byNode.get(node)?.length ?? 0
     // The tenant must not spread further on its way, so a new node has to replace one that has a single shard.
-    if (open[node] === 0 || rules.tenants!.suits[tenant * nodes + node] === 0 || (count === 0 && !counts.includes(1)))
-      continue
+    if (count === 0 && !counts.includes(1)) continue
     const ratios = total.map((own, d) => {
       const load = own + loadOf(pinnedRows(node), d)
       return load > (rules.limits?.[node * dimensions + d] ?? Infinity)
@@ -53,9 +51,7 @@ const bestNode = (
     // Up to its fair share, one node is as good as another.
     const ratio = Math.max(1, ...ratios)
     const isBetter = ratio < best.ratio || (ratio === best.ratio && ratio < Infinity && count > best.count)
-    const mayGo = (row: number) =>
-      home[row] === node || (rules.avoids?.(row / copies, node) !== true && repairPenalty(layout, row, node) < Infinity)
-    if (isBetter && rows.every(mayGo)) best = { node, ratio, count }
+    if (isBetter && rows.every((row) => mayEverHold(layout, row, node))) best = { node, ratio, count }
   }
   return best.node
 }

@@ -84,7 +84,7 @@ export const repair = (search: Search, isDrainAlone = false, kinds = repairs): M
       !(kind.cause === "limit" && isDrainAlone && isEmptying(layout)) &&
       isBlocked(kind, 0)
   )
-  if (isDrainAlone || onlyEmpties || (layout.rules.limits ?? layout.rules.tenants) === undefined) return causes
+  if (isDrainAlone || onlyEmpties || !layout.rules.isRoomScarce) return causes
   // The shortest chains come first. A plan may hold only a part of a chain, and the next plan must continue it.
   for (let depth = 1; depth <= depthMax && chains.hasTriesLeft(); depth++)
     blocked = blocked.filter((kind) => isBlocked(kind, depth))

@@ -182,7 +182,7 @@ const hasRepair = ({ before }: Task, draft: Draft): boolean => {
 const onlyBalancesBesideUnmet = (task: Task, draft: Draft): boolean =>
   task.snapshot.prefersRuns !== true &&
   draft.scheduled.order.length > 0 &&
-  (task.before.rules.limits ?? task.before.rules.tenants) !== undefined &&
+  task.before.rules.isRoomScarce &&
   !hasRepair(task, draft) &&
   amountUnmet(task.before) > 0
 

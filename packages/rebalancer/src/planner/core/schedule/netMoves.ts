@@ -1,5 +1,6 @@
 /** Derives the net moves from the initial and final positions of the copies, ignoring the steps in between. */
 import type { Layout } from "../model/layout.ts"
+import { admits, mayHaveStandIn } from "../model/rules.ts"
 
 /**
  * Moves by index (M), one array per property, since there may be hundreds of thousands; what is behind `count` means
@@ -126,17 +127,13 @@ const addMovesOfShard = (layout: Layout, moves: NetMoves, shard: number): void =
 
 /**
  * The follower that leads while a node that must be emptied gives its copy to the shard's next leader; -1 for none.
- * Without it, the drained node would lead until that copy has caught up. A pin names the only leader, and under limits
- * the search has kept no room for the stand-in's extra load.
+ * Without it, the drained node would lead until that copy has caught up.
  */
 const findStandIn = (layout: Layout, shard: number): number => {
-  const { closing, copies, follow, home, lead, open, rules, start } = layout
+  const { closing, copies, home, start } = layout
   const leading = shard * copies
-  if (closing[start[leading]!] !== 1 || rules.pins.has(shard)) return -1
-  if (rules.limits !== undefined && lead !== follow) return -1
-  const able = start
-    .subarray(leading, leading + copies)
-    .filter((to) => open[to] === 1 && rules.avoids?.(shard, to) !== true)
+  if (closing[start[leading]!] !== 1 || !mayHaveStandIn(layout, shard)) return -1
+  const able = start.subarray(leading, leading + copies).filter((to) => admits(layout, shard, to))
   return able.find((node) => home.subarray(leading, leading + copies).includes(node)) ?? able[0] ?? -1
 }
 

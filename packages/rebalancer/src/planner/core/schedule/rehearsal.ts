@@ -22,7 +22,7 @@ export const makeRehearsal = (
   running: Unsettled["running"]
 ): Rehearsal | undefined => {
   const { copies, guests, rules } = before
-  if (rules.tenants === undefined && rules.levels.length === 0 && rules.penalty === undefined) return undefined
+  if (!rules.dependsOnOrder) return undefined
   const layout: Layout = {
     ...before,
     ...standingOf(before),
