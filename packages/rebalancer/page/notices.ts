@@ -19,10 +19,10 @@ export interface Notices {
 
 /** Starts an empty collection. */
 export const makeNotices = (): Notices => {
-  const folders = new Set<string>()
+  const filesByFolder = new Map<string, Set<string>>()
   const include = (file: string) => {
     const [folder] = /^.*node_modules[/\\](@[^/\\]+[/\\])?[^/\\]+/.exec(file) ?? []
-    if (folder !== undefined) folders.add(folder)
+    if (folder !== undefined) filesByFolder.set(folder, (filesByFolder.get(folder) ?? new Set<string>()).add(file))
   }
   return {
     plugin: {
@@ -32,7 +32,7 @@ export const makeNotices = (): Notices => {
       }
     },
     include,
-    text: () => [...new Set([...folders].map(noticeOf))].toSorted().join("\n")
+    text: () => [...new Set([...filesByFolder].map(([folder, files]) => noticeOf(folder, files)))].toSorted().join("\n")
   }
 }
 
@@ -40,7 +40,18 @@ export const makeNotices = (): Notices => {
 export const notice = (heading: string, text: string): string =>
   `${"=".repeat(80)}\n${heading}\n${"=".repeat(80)}\n\n${text.trim()}\n`
 
-const noticeOf = (folder: string): string => {
+/** The distinct copyright comments with which the files begin. */
+const headersOf = (files: Iterable<string>): string => {
+  const headers = [...files].flatMap(
+    (file) => /^\/\/ Copyright.*\n(?:\/\/.*\n)*/.exec(readFileSync(file, "utf8")) ?? []
+  )
+  return [...new Set(headers)]
+    .toSorted()
+    .join("\n")
+    .replaceAll(/^\/\/ ?/gm, "")
+}
+
+const noticeOf = (folder: string, bundled: Iterable<string>): string => {
   const texts = (name: RegExp) =>
     readdirSync(folder)
       .filter((file) => name.test(file))
@@ -48,9 +59,10 @@ const noticeOf = (folder: string): string => {
       .map((file) => readFileSync(join(folder, file), "utf8"))
       .join("\n")
   const files = texts(/^(licen[cs]e|copying|(third.party.)?notice)/i)
-  // Some packages have their licence only at the end of their README.
-  const text = files === "" ? /^#+ licen[cs]e\s[^]*copyright[^]*/im.exec(texts(/^readme/i))?.[0] : files
-  if (text === undefined) throw new Error(`${folder} is bundled, but has no licence text to pass on`)
+  // Some packages have their licence only at the end of their README, or at the top of each source.
+  const text =
+    files === "" ? (/^#+ licen[cs]e\s[^]*copyright[^]*/im.exec(texts(/^readme/i))?.[0] ?? headersOf(bundled)) : files
+  if (text === "") throw new Error(`${folder} is bundled, but has no licence text to pass on`)
   const manifest: unknown = JSON.parse(texts(/^package\.json$/))
   const field = (key: string) => String(Reflect.get(Object(manifest), key))
   return notice(`${field("name")} ${field("version")}`, text)

@@ -8,7 +8,14 @@ import { read } from "./Sources.ts"
 /** Some of what each package is known to bundle. */
 const bundled: Readonly<Record<string, ReadonlyArray<string>>> = {
   rebalancer: ["preact"],
-  "node-agent": ["preact", "uplot", "undici", "@electric-sql/pglite", "PostgreSQL Global Development Group"]
+  "node-agent": [
+    "preact",
+    "uplot",
+    "undici",
+    "Buf Technologies",
+    "@electric-sql/pglite",
+    "PostgreSQL Global Development Group"
+  ]
 }
 
 /** A release makes the links absolute. */

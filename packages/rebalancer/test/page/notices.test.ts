@@ -43,6 +43,11 @@ describe("the notices of a bundle", () => {
     assert.match(text, /=\n\n## License\n\nCopyright A\n$/)
   })
 
+  it("take a licence from the top of the bundled sources if the README has none", async () => {
+    const text = await noticesWith({ "index.js": "// Copyright A\n//\n// the terms\nf()" })
+    assert.match(text, /=\n\nCopyright A\n\nthe terms\n$/)
+  })
+
   it("cannot be written if a package has no licence text", async () => {
     await expect(noticesWith({ "README.md": "## License\n\nMIT" })).rejects.toThrow("has no licence text")
   })

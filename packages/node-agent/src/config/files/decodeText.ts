@@ -1,22 +1,16 @@
 /** Text out of the bytes of a file that a person saved, whatever the editor. */
 import { isUtf8 } from "node:buffer"
 
+import { getBOMEncoding, legacyHookDecode } from "@exodus/bytes/encoding-lite.js"
 import { Result } from "effect"
 
 /** The text without its byte-order mark, or a clause that says why it cannot be decoded. UTF-16 needs a byte-order mark. */
 export const decodeText = (bytes: Uint8Array): Result.Result<string, string> => {
-  const wide = wideEncoding(bytes)
-  const text = new TextDecoder(wide ?? "utf-8").decode(bytes)
+  const text = legacyHookDecode(bytes)
   if (text.includes("\0")) return Result.fail("is not text, or is UTF-16 without a byte-order mark; save it as UTF-8")
-  const isRight = wide === undefined ? isUtf8(bytes) : !text.includes(replacement)
-  return isRight
-    ? Result.succeed(text)
-    : Result.fail(`is not ${wide ?? "UTF-8"} text at ${placeOf(text)}; save it as UTF-8`)
-}
-
-export const wideEncoding = ([first, second]: Uint8Array): "UTF-16LE" | "UTF-16BE" | undefined => {
-  if (first === 0xff && second === 0xfe) return "UTF-16LE"
-  return first === 0xfe && second === 0xff ? "UTF-16BE" : undefined
+  if (!text.includes(replacement) || isUtf8(bytes)) return Result.succeed(text)
+  const encoding = (getBOMEncoding(bytes) ?? "utf-8").toUpperCase()
+  return Result.fail(`is not ${encoding} text at ${placeOf(text)}; save it as UTF-8`)
 }
 
 /** What a decoder writes for bytes that it cannot read. */

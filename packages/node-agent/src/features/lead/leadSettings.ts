@@ -2,14 +2,13 @@
  * Checks what `coterie lead` is given before it waits: a mistake must not stay hidden until the day on which this
  * process leads.
  */
-import { accessSync, constants, statSync } from "node:fs"
-import { delimiter, join } from "node:path"
+import { existsSync } from "node:fs"
 
 import { isKubernetes, kubernetesLease } from "@coterie/election/lead/openStore"
 import { Duration, Effect, Option } from "effect"
 
 import { CliFailure, exitCode, usageError } from "../../cli/exit.ts"
-import { environment } from "../../cli/process/environment.ts"
+import { isRunnable } from "../../cli/process/isRunnable.ts"
 import { storeOf } from "../../cli/storeFlags.ts"
 import type { LeadFlags } from "./flags.ts"
 import { watchdogProblem } from "./spawnWatchdog.ts"
@@ -48,19 +47,8 @@ const checkCommand = (program: string): Effect.Effect<void, CliFailure> => {
 
 /** Fails with the codes of a shell. */
 const findProgram = (program: string): Effect.Effect<void, CliFailure> => {
-  const folders = (environment["PATH"] ?? "/usr/bin:/bin").split(delimiter)
-  const paths = program.includes("/") ? [program] : folders.map((folder) => join(folder, program))
-  const files = paths.filter((path) => allows(path, constants.F_OK))
-  if (files.some((path) => allows(path, constants.X_OK))) return Effect.void
-  const [code, problem] = files.length === 0 ? [127, "command not found"] : [126, "not executable"]
+  if (isRunnable(program)) return Effect.void
+  const [code, problem] =
+    program.includes("/") && existsSync(program) ? [126, "not executable"] : [127, "command not found"]
   return new CliFailure({ code, detail: `${program}: ${problem}` })
-}
-
-const allows = (path: string, mode: number): boolean => {
-  try {
-    accessSync(path, mode)
-    return statSync(path).isFile()
-  } catch {
-    return false
-  }
 }

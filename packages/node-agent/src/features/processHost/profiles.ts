@@ -1,9 +1,10 @@
 /** Turns a profile into what a replica runs. */
 import { createHash } from "node:crypto"
-import { access, constants, stat } from "node:fs/promises"
-import { delimiter, dirname, isAbsolute, resolve } from "node:path"
+import { stat } from "node:fs/promises"
+import { delimiter, dirname, isAbsolute } from "node:path"
 
 import { Cache, Effect } from "effect"
+import which from "which"
 
 import { environment } from "../../cli/process/environment.ts"
 import type { BackupTools, EngineProcesses } from "../../runtime/engines/EngineHosting.ts"
@@ -125,11 +126,11 @@ const restoreProgramOf = (profile: Runnable, replica: Pick<ReplicaRecord, "spec"
 const findProgram = (name: string, first: ReadonlyArray<string> = []) =>
   Effect.promise(async () => {
     const directories = [...first, ...(environment["PATH"] ?? "").split(delimiter)].filter(isAbsolute)
-    for (const path of isAbsolute(name) ? [name] : directories.map((directory) => resolve(directory, name))) {
-      const file = await access(path, constants.X_OK)
-        .then(() => stat(path))
-        .catch(() => undefined)
-      if (file?.isFile() === true) return { path, sizeBytes: file.size, changedAt: file.mtimeMs }
-    }
-    return undefined
+    const path = await which(name, { nothrow: true, path: directories.join(delimiter) })
+    // An empty PATH makes `which` search the working directory.
+    if (path === null || !isAbsolute(path)) return undefined
+    return stat(path).then(
+      ({ mtimeMs, size }) => ({ path, sizeBytes: size, changedAt: mtimeMs }),
+      () => undefined
+    )
   })

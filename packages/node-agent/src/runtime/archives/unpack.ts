@@ -4,8 +4,7 @@ import { pipeline } from "node:stream"
 import { buffer } from "node:stream/consumers"
 import { createGunzip } from "node:zlib"
 
-import { codeOf } from "../engines/attempt.ts"
-import { unzip } from "./unzip.ts"
+import { UnsupportedArchive, unzip } from "./unzip.ts"
 
 const signatures = [
   ["gzip", 0, "1f8b08"],
@@ -26,12 +25,12 @@ export const unpack = async (file: string): Promise<AsyncIterable<Uint8Array> | 
 }
 
 async function* contentOf(file: string, format: (typeof signatures)[number][0]): AsyncIterable<Uint8Array> {
-  if (format !== "gzip" && format !== "zip")
-    throw new Error(`it is packed with ${format}; unpack it, and give the backup that it holds`)
+  if (format !== "gzip" && format !== "zip") throw new UnsupportedArchive(`it is packed with ${format}`)
   try {
     yield* format === "zip" ? unzip(file) : pipeline(createReadStream(file), createGunzip(), () => {})
   } catch (cause) {
-    if (!(cause instanceof RangeError) && !codeOf(cause).startsWith("Z_")) throw cause
+    // An error of a system call is about the disk, and not about the content.
+    if (cause instanceof UnsupportedArchive || (cause instanceof Error && "syscall" in cause)) throw cause
     throw new Error(`the ${format} file is cut off or damaged; copy it again, or give another one`, { cause })
   }
 }

@@ -4,6 +4,8 @@
  */
 import { type FileHandle, open } from "node:fs/promises"
 
+import { BinaryReader } from "@bufbuild/protobuf/wire"
+
 const page = { flags: 8, count: 10, overflow: 12, body: 16 }
 
 const meta = { magic: 16, pageBytes: 24, root: 32, transaction: 64, end: 80 }
@@ -40,11 +42,10 @@ export const countKeys = async (path: string): Promise<number> => {
   }
 }
 
-/** The key is the first field of a Protobuf message: a tag, a varint with its length, and its bytes. */
+/** The key is the first field of a Protobuf message. */
 const keyOf = (record: Buffer): string => {
-  const start = record.findIndex((byte, index) => index > 0 && byte < 128) + 1
-  const length = record.subarray(1, start).reduceRight((sum, byte) => 128 * sum + (byte % 128), 0)
-  return record.toString("latin1", start, start + length)
+  const reader = new BinaryReader(record)
+  return record.length > 0 && reader.tag()[0] === 1 ? Buffer.from(reader.bytes()).toString("latin1") : ""
 }
 
 /** Visits the entries of a top-level bucket, in order. */

@@ -2,6 +2,8 @@
  * Encodes etcd's calls as gRPC, for members without a JSON gateway. It covers only the fields that the driver uses. The
  * field numbers come from etcd's `rpc.proto`, and are the same in 3.4 to 3.7.
  */
+import { base64Decode, BinaryReader, BinaryWriter, WireType } from "@bufbuild/protobuf/wire"
+
 import type { EtcdAnswer } from "./etcdAnswers.ts"
 
 /** An answer over gRPC. */
@@ -117,9 +119,10 @@ const callAt = (path: string, more: GrpcCalls | undefined) => more?.get(path) ??
 export const grpcRequest = (path: string, json: string, more?: GrpcCalls): Uint8Array => {
   const parsed: unknown = JSON.parse(json)
   const values = new Map<string, unknown>(typeof parsed === "object" ? Object.entries(parsed ?? {}) : [])
-  const message = [...(callAt(path, more)?.request ?? [])].flatMap(([number, { holds, name }]) =>
-    encode(number, holds, values.get(name))
-  )
+  const writer = new BinaryWriter()
+  for (const [number, { holds, name }] of callAt(path, more)?.request ?? [])
+    write(writer, number, holds, values.get(name))
+  const message = writer.finish()
   return Uint8Array.from([0, ...bigEndian(message.length), ...message])
 }
 
@@ -139,36 +142,13 @@ const bigEndian = (length: number) => [24, 16, 8, 0].map((shift) => (length >>> 
  * A flag, a number, an id as decimal text, other text, bytes in base64, or a list of them; what is missing, false or
  * empty is left out.
  */
-const encode = (number: number, holds: Field["holds"], value: unknown): ReadonlyArray<number> => {
-  if (Array.isArray(value)) return value.flatMap((item) => encode(number, holds, item))
-  if (typeof value === "number") return encode(number, holds, String(value))
-  if (value === true) return [...varint(BigInt(number << 3)), 1]
-  if (typeof value !== "string" || value === "") return []
-  if (holds === "uint64") return [...varint(BigInt(number << 3)), ...varint(BigInt(value))]
-  const text =
-    holds === "base64" ? Uint8Array.from(atob(value), (byte) => byte.charCodeAt(0)) : new TextEncoder().encode(value)
-  return [...varint(BigInt((number << 3) | 2)), ...varint(BigInt(text.length)), ...text]
-}
-
-const varint = (value: bigint): ReadonlyArray<number> =>
-  value < 0x80n ? [Number(value)] : [Number(value & 0x7fn) | 0x80, ...varint(value >> 7n)]
-
-interface Read {
-  readonly value: bigint
-  /** Where the next thing begins. */
-  readonly end: number
-}
-
-/** At most ten bytes; undefined when the bytes end before the number does. */
-const readVarint = (bytes: Uint8Array, start: number): Read | undefined => {
-  let value = 0n
-  for (let index = 0; index < 10; index++) {
-    const byte = bytes[start + index]
-    if (byte === undefined) return undefined
-    value |= BigInt(byte & 0x7f) << BigInt(7 * index)
-    if (byte < 0x80) return { value: BigInt.asUintN(64, value), end: start + index + 1 }
-  }
-  return undefined
+const write = (writer: BinaryWriter, number: number, holds: Field["holds"], value: unknown): void => {
+  if (Array.isArray(value)) for (const item of value) write(writer, number, holds, item)
+  else if (value === true) writer.tag(number, WireType.Varint).bool(true)
+  else if ((typeof value !== "string" && typeof value !== "number") || value === "") return
+  else if (holds === "uint64") writer.tag(number, WireType.Varint).uint64(value)
+  else if (holds === "base64") writer.tag(number, WireType.LengthDelimited).bytes(base64Decode(String(value)))
+  else writer.tag(number, WireType.LengthDelimited).string(String(value))
 }
 
 /** A field as it is sent: a number, or the bytes of a text or a message. */
@@ -180,19 +160,17 @@ interface Part {
 /** Takes a message apart; undefined when it is none. etcd's have no numbers of a fixed size. */
 const partsOf = (bytes: Uint8Array): ReadonlyArray<Part> | undefined => {
   const parts: Array<Part> = []
-  let at = 0
-  while (at < bytes.length) {
-    const tag = readVarint(bytes, at)
-    const next = tag === undefined ? undefined : readVarint(bytes, tag.end)
-    if (tag === undefined || next === undefined) return undefined
-    const isBytes = (tag.value & 7n) === 2n
-    const end = isBytes ? next.end + Number(next.value) : next.end
-    if (end > bytes.length || (!isBytes && (tag.value & 7n) !== 0n)) return undefined
-    const value = isBytes ? bytes.subarray(next.end, end) : next.value
-    parts.push({ number: Number(tag.value >> 3n), value })
-    at = end
+  const reader = new BinaryReader(bytes)
+  try {
+    while (reader.pos < reader.len) {
+      const [number, type] = reader.tag()
+      if (type !== WireType.Varint && type !== WireType.LengthDelimited) return undefined
+      parts.push({ number, value: type === WireType.Varint ? BigInt(reader.uint64()) : reader.bytes() })
+    }
+    return parts
+  } catch {
+    return undefined
   }
-  return parts
 }
 
 /** The bytes of a field, without a copy. Empty if the message lacks it. */

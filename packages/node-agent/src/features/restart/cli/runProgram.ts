@@ -1,27 +1,15 @@
 /** Runs the operator's command. */
 import { spawn } from "node:child_process"
-import { accessSync, constants, statSync } from "node:fs"
-import { delimiter, resolve } from "node:path"
 
 import { Effect } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
-
-const isExecutable = (file: string): boolean => {
-  try {
-    accessSync(file, constants.X_OK)
-    return statSync(file).isFile()
-  } catch {
-    return false
-  }
-}
+import { isRunnable } from "../../../cli/process/isRunnable.ts"
 
 /** Why the command could not be started; undefined if its program exists and may be executed. */
 export const whyNotRunnable = ([program = ""]: ReadonlyArray<string>): string | undefined => {
-  if (program.includes("/"))
-    return isExecutable(program) ? undefined : `the command cannot be run: ${program} is not an executable file`
-  const directories = (process.env["PATH"] ?? "/usr/bin:/bin").split(delimiter)
-  if (directories.some((directory) => isExecutable(resolve(directory, program)))) return undefined
+  if (isRunnable(program)) return undefined
+  if (program.includes("/")) return `the command cannot be run: ${program} is not an executable file`
   return `the command cannot be run: there is no program ${JSON.stringify(program)} in PATH; the command runs on this machine, without a shell`
 }
 

@@ -2,6 +2,7 @@
  * etcd's write-ahead log, as of 3.4 to 3.7. A file is a sequence of frames: a length of 8 bytes, a record in Protocol
  * Buffers, and padding to a multiple of 8 bytes. Each record has a CRC-32C that continues the one before.
  */
+import { BinaryReader, BinaryWriter, WireType } from "@bufbuild/protobuf/wire"
 
 /** A position in a Raft log. */
 export interface Entry {
@@ -60,8 +61,8 @@ const hasUnwrittenSector = (file: Uint8Array, start: number, end: number): boole
  */
 export const commitAll = (tail: Tail, last: Entry): { readonly frames: Uint8Array; readonly index: number } => {
   const index = last.index + 1
-  const entry = Uint8Array.from([...field(2, last.term), ...field(3, index)])
-  const state = Uint8Array.from([...field(1, Math.max(tail.term, last.term)), ...field(3, index)])
+  const entry = encode({ 2: last.term, 3: index }).finish()
+  const state = encode({ 1: Math.max(tail.term, last.term), 3: index }).finish()
   const crc = crc32c(tail.crc, entry)
   const frames = [...frame(recordTypes.entry, crc, entry), ...frame(recordTypes.state, crc32c(crc, state), state)]
   return { frames: Uint8Array.from(frames), index }
@@ -69,37 +70,35 @@ export const commitAll = (tail: Tail, last: Entry): { readonly frames: Uint8Arra
 
 /** For a record of less than 128 bytes. */
 const frame = (type: number, crc: number, data: Uint8Array): ReadonlyArray<number> => {
-  const record = [...field(1, type), ...field(2, crc), (3 << 3) | 2, data.length, ...data]
+  const record = encode({ 1: type, 2: crc }).tag(3, WireType.LengthDelimited).bytes(data).finish()
   const padding = -record.length & 7
   const header = [record.length, 0, 0, 0, 0, 0, 0, padding === 0 ? 0 : 0x80 | padding]
   return [...header, ...record, ...new Uint8Array(padding)]
 }
 
-const field = (number: number, value: number): ReadonlyArray<number> => [number << 3, ...varint(value)]
+/** Begins a message with integer fields, given by their numbers. */
+const encode = (numbers: Readonly<Record<number, number>>): BinaryWriter => {
+  const writer = new BinaryWriter()
+  for (const [number, value] of Object.entries(numbers)) writer.tag(Number(number), WireType.Varint).uint64(value)
+  return writer
+}
 
-const varint = (value: number): ReadonlyArray<number> =>
-  value < 128 ? [value] : [128 + (value % 128), ...varint(Math.floor(value / 128))]
-
-/** The integer fields of a message by their numbers, and its last field of bytes. */
+/** The integer fields of a message by their numbers, and its last field of bytes. A malformed message has no fields. */
 const decode = (message: Uint8Array) => {
   const numbers: Array<number | undefined> = []
-  let at = 0
+  const reader = new BinaryReader(message)
   let bytes = message.subarray(0, 0)
-  const readVarint = () => {
-    let value = 0
-    for (let scale = 1, byte = 128; byte >= 128; scale *= 128) {
-      byte = message[at++] ?? 0
-      value += (byte & 127) * scale
+  try {
+    while (reader.pos < reader.len) {
+      const [number, type] = reader.tag()
+      if (type === WireType.LengthDelimited) bytes = reader.bytes()
+      else if (type === WireType.Varint && number < 8) numbers[number] = Number(reader.uint64())
+      else reader.skip(type)
     }
-    return value
+    return { numbers, bytes }
+  } catch {
+    return { numbers: [], bytes: message.subarray(0, 0) }
   }
-  while (at < message.length) {
-    const key = readVarint()
-    const value = readVarint()
-    if (key % 8 === 2) bytes = message.subarray(at, (at += value))
-    else if (key < 64) numbers[key >> 3] = value
-  }
-  return { numbers, bytes }
 }
 
 const crcTable = Int32Array.from({ length: 256 }, (_, byte) => {

@@ -4,13 +4,14 @@
  */
 import type { DatabaseSync } from "node:sqlite"
 
-import { wideEncoding } from "../../../../config/files/decodeText.ts"
+import { getBOMEncoding, legacyHookDecode } from "@exodus/bytes/encoding-lite.js"
+
 import { codeOf } from "../../../../runtime/engines/attempt.ts"
 import { splitStatements, type Statement } from "./core/statements.ts"
 
 /** Judges a file by its first bytes. */
 export const isDump = (head: Uint8Array): boolean =>
-  /^\s*(--|\/\*|(\.dbconfig|PRAGMA|BEGIN|CREATE|DROP|INSERT)\b)/i.test(new TextDecoder(wideEncoding(head)).decode(head))
+  /^\s*(--|\/\*|(\.dbconfig|PRAGMA|BEGIN|CREATE|DROP|INSERT)\b)/i.test(legacyHookDecode(head))
 
 const byHand = "or load it with sqlite3, and give the database"
 
@@ -26,7 +27,7 @@ async function* statementsIn(bytes: AsyncIterable<Uint8Array>): AsyncIterable<Re
   let text = ""
   let splitAt = 0
   for await (const chunk of bytes) {
-    decoder ??= new TextDecoder(wideEncoding(chunk), { fatal: true })
+    decoder ??= new TextDecoder(getBOMEncoding(chunk) ?? "utf-8", { fatal: true })
     text += decoder.decode(chunk, { stream: true })
     if (text.length < splitAt) continue
     const { rest, statements } = splitStatements(text.replace(shellPreamble, ""))
