@@ -19,6 +19,12 @@ export interface Cluster extends SnapshotInput {
   readonly tenants: ReadonlyArray<Tenant>
 }
 
+/** A cluster, and the setting to plan it with. */
+export interface Case {
+  readonly cluster: Cluster
+  readonly movesPerNode: number
+}
+
 /** A handover if `to` has a replica, an addition without `from`, a drop without `to`, and otherwise a move. */
 export interface Step {
   readonly shard: number

@@ -3,15 +3,12 @@ import type * as Rebalancer from "@coterie/rebalancer"
 
 import { checkReasons } from "./checkReasons.ts"
 import { checkSteps, type Demand } from "./checkSteps.ts"
-import { brokenRules, type Cluster, fullest, penaltyOf } from "./Cluster.ts"
-import { type Option, randomCluster } from "./randomCluster.ts"
+import { brokenRules, type Case, fullest, penaltyOf } from "./Cluster.ts"
 import { solve } from "./solve.ts"
 
 export type Planner = Pick<typeof Rebalancer, "makeSnapshot" | "planShards">
 
 export interface Verdict {
-  readonly seed: number
-  readonly options: ReadonlyArray<Option>
   /** `nothing` if no placement keeps all rules, or if the solver has not decided. */
   readonly judged: "balance" | "rules" | "nothing"
   /** What the solver does better. */
@@ -26,27 +23,31 @@ const plansMax = 100
 /** The fullest node may be this much above its fair share, or above the solver's fullest node. */
 const tolerance = 1.1
 
-export const judge = (planner: Planner, seed: number): Verdict => {
-  const { cluster: start, options } = randomCluster(seed)
+export const judge = (planner: Planner, given: Case): Verdict => {
+  const start = given.cluster
   const findings = new Set<string>()
-  const { cluster, moves } = planUntilRest(planner, start, seed, (holds, otherwise) => holds || findings.add(otherwise))
-  const verdict = { seed, options, findings: [...findings], moves }
+  const { cluster, moves } = planUntilRest(planner, given, (holds, otherwise) => holds || findings.add(otherwise))
+  const verdict = { findings: [...findings], moves }
   const broken = brokenRules(cluster)
-  const judged = options.includes("sizes") || options.includes("penalties") ? "rules" : "balance"
+  const judged = start.shards.some(({ penalties, size }) => (penalties ?? size) !== undefined) ? "rules" : "balance"
   const ratio = fullest(cluster)
   if (broken.length === 0 && (judged === "rules" || ratio <= tolerance)) return { ...verdict, judged }
   const solved = solve(start, broken.length > 0 ? Infinity : ratio / tolerance - 1e-6)
   if (typeof solved === "string")
     return { ...verdict, judged: solved === "impossible" && broken.length === 0 ? judged : "nothing" }
-  if (brokenRules(solved).length > 0) throw new Error(`seed ${seed}: the solver's placement breaks a rule`)
+  if (brokenRules(solved).length > 0) throw new Error("the solver's placement breaks a rule")
   if (broken.length > 0) return { ...verdict, judged, miss: `stays broken: ${broken.join(", ")}` }
   // Load that leaves a suspect node changes the fair shares, so the solver's placement is measured again.
   if (ratio <= tolerance * fullest(solved)) return { ...verdict, judged }
   return { ...verdict, judged, miss: `the fullest node has ${ratio.toFixed(2)}, not ${fullest(solved).toFixed(2)}` }
 }
 
-const planUntilRest = ({ makeSnapshot, planShards }: Planner, start: Cluster, seed: number, demand: Demand) => {
-  const limits = { maxMoves: 10, movesPerNode: seed % 4 === 0 ? 2 : 256 }
+const planUntilRest = (
+  { makeSnapshot, planShards }: Planner,
+  { cluster: start, movesPerNode }: Case,
+  demand: Demand
+) => {
+  const limits = { maxMoves: 10, movesPerNode }
   const settings: Parameters<typeof planShards>[1] = {
     ...limits,
     penaltyOf: start.shards[0]?.penalties && (({ shard, to }) => penaltyOf(start, shard, to))

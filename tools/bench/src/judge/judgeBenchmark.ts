@@ -7,8 +7,10 @@ import { markdownTable } from "@coterie/tools-trials/harness/table"
 
 import type { BenchmarkReport } from "../harness/BenchmarkReport.ts"
 import { sum } from "./Cluster.ts"
-import { judge, type Planner, type Verdict } from "./judge.ts"
-import { type Option, optionChances } from "./randomCluster.ts"
+import { judge, type Planner, type Verdict as Judged } from "./judge.ts"
+import { type Option, optionChances, randomCluster } from "./randomCluster.ts"
+
+type Verdict = Judged & { readonly seed: number; readonly options: ReadonlyArray<Option> }
 
 /** The planner may miss this part of the clusters. */
 const missesMax = 0.01
@@ -19,7 +21,10 @@ export const judgeBenchmark = async (
   checkouts: ReadonlyArray<string>
 ): Promise<BenchmarkReport> => {
   const judgeAll = (planner: Planner) =>
-    Array.from({ length: clusters }, (_, index) => judge(planner, firstSeed + index))
+    Array.from({ length: clusters }, (_, index): Verdict => {
+      const drawn = randomCluster(firstSeed + index)
+      return { seed: firstSeed + index, options: drawn.options, ...judge(planner, drawn) }
+    })
   const own = judgeAll(ours)
   const columns = [own]
   for (const checkout of checkouts) {

@@ -2,7 +2,7 @@
 import type { NodeCondition, SnapshotNode, Tenant } from "@coterie/rebalancer"
 import { seededRandom } from "@coterie/tools-wan/hub/seededRandom"
 
-import { at, type Cluster, fairShare, type Shard } from "./Cluster.ts"
+import { at, type Case, fairShare, type Shard } from "./Cluster.ts"
 
 /** How often a cluster has each option. Sizes and penalties are rarer, because they leave only the rules to judge. */
 export const optionChances = {
@@ -23,8 +23,8 @@ export type Option = keyof typeof optionChances
 
 const conditions: ReadonlyArray<NodeCondition> = ["draining", "draining", "dead", "removed", "suspect", "joining"]
 
-/** The same seed gives the same cluster on every machine. */
-export const randomCluster = (seed: number): { readonly cluster: Cluster; readonly options: ReadonlyArray<Option> } => {
+/** The same seed gives the same cluster on every machine, until a draw is added. So tests store their clusters. */
+export const randomCluster = (seed: number): Case & { readonly options: ReadonlyArray<Option> } => {
   const random = seededRandom(Math.imul(seed, 0x9e3779b1))
   const between = (least: number, most: number) => least + Math.floor(random() * (most - least + 1))
   const pick = <A>(list: ReadonlyArray<A>) => at(list, between(0, list.length - 1))
@@ -80,11 +80,12 @@ export const randomCluster = (seed: number): { readonly cluster: Cluster; readon
   const pins = Array.from(pinned, (shard) => ({ shard, node: pick(active).id }))
 
   const cluster = { dimensions, nodes, shards, pins, tenants }
-  if (!has("limits")) return { cluster, options }
+  const drawn = { cluster, options, movesPerNode: seed % 4 === 0 ? 2 : 256 }
+  if (!has("limits")) return drawn
   const headroom = pick([1.15, 1.15, 1.2, 1.3, 1.5])
   const limitOf = ({ id }: SnapshotNode) => dimensions.map((_, d) => Math.ceil(headroom * fairShare(cluster, id, d)))
   return {
-    cluster: { ...cluster, nodes: nodes.map((node) => Object.assign({}, node, { limit: limitOf(node) })) },
-    options
+    ...drawn,
+    cluster: { ...cluster, nodes: nodes.map((node) => Object.assign({}, node, { limit: limitOf(node) })) }
   }
 }

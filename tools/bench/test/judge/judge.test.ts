@@ -1,3 +1,5 @@
+import { readFileSync } from "node:fs"
+
 import * as planner from "@coterie/rebalancer"
 import { assert, describe, it } from "vitest"
 
@@ -11,59 +13,68 @@ const spoiled = ({ input = (snapshot) => snapshot, output = (plan) => plan }) =>
 
 const inOneWave = (plan) => ({ ...plan, moves: plan.moves.map((move) => Object.assign({}, move, { wave: 0 })) })
 
+/** To keep a cluster that the benchmark has found, add a line with a name and the fields of `randomCluster(seed)`. */
+const cases = readFileSync(new URL("testdata/clusters.jsonl", import.meta.url), "utf8")
+  .trim()
+  .split("\n")
+  .map((line) => JSON.parse(line))
+
+const named = (name: string) => cases.find((one) => one.name === name)
+const all = (prefix: string) => cases.filter(({ name }) => name.startsWith(prefix))
+
 describe("the planner", () => {
-  // 1.6 misses all but the first three.
-  it.each([1, 2, 3, 21, 43, 50, 53, 63, 81, 94, 107, 138, 139, 220, 283, 20100, 20138, 20149, 20197, 20268])(
-    "keeps the manual's word, and is not beaten by the solver, with seed %i",
-    (seed) => {
-      const { findings, judged, miss } = judge(planner, seed)
-      assert.deepStrictEqual({ findings, miss }, { findings: [], miss: undefined })
-      assert.notStrictEqual(judged, "nothing")
-    }
-  )
+  it.each(all("solved"))("keeps the manual's word, and is not beaten by the solver: $name", (given) => {
+    const { findings, judged, miss } = judge(planner, given)
+    assert.deepStrictEqual({ findings, miss }, { findings: [], miss: undefined })
+    assert.notStrictEqual(judged, "nothing")
+  })
 
-  it.each([30977, 41101, 900173, 900562, 900631])(
-    "repairs around a tenant that cannot gather, with seed %i",
-    (seed) => {
-      assert.isEmpty(judge(planner, seed).findings)
-    }
-  )
+  it.each(all("tenant cannot gather"))("repairs around a tenant that cannot gather: $name", (given) => {
+    assert.isEmpty(judge(planner, given).findings)
+  })
 
-  it.each([284, 928])("gives the true cause when a pinned shard moves elsewhere, with seed %i", (seed) => {
-    assert.isEmpty(judge(planner, seed).findings)
+  it.each(all("pinned shard moves elsewhere"))("gives the true cause of each move: $name", (given) => {
+    assert.isEmpty(judge(planner, given).findings)
   })
 
   it("says that a hot node's shards stay because they are waiting for a repair", () => {
     let last
-    const { findings } = judge(spoiled({ output: (plan) => (last = plan) }), 7238)
+    const { findings } = judge(spoiled({ output: (plan) => (last = plan) }), named("hot node awaits repair 1"))
     assert.isEmpty(findings)
     assert.match(last.hot.map(planner.sayHotNode).join(), /waiting for a repair/)
   })
 
-  it.each([614, 1128, 1769, 4507, 4591])(
-    "lets a tenant enter a node only after it has left one, with seed %i",
-    (seed) => {
-      assert.isEmpty(judge(planner, seed).findings)
+  it.each(all("tenant enters after leaving"))(
+    "lets a tenant enter a node only after it has left one: $name",
+    (given) => {
+      assert.isEmpty(judge(planner, given).findings)
     }
   )
+
+  it("leaves no node hot that one step would cool", () => {
+    assert.isEmpty(judge(planner, named("one step cools 1")).findings)
+  })
 })
 
 describe("the judge", () => {
   it("reports a planner that does not balance", () => {
-    const { findings, miss } = judge(spoiled({ input: (snapshot) => ({ ...snapshot, without: ["balancing"] }) }), 220)
+    const { findings, miss } = judge(
+      spoiled({ input: (snapshot) => ({ ...snapshot, without: ["balancing"] }) }),
+      named("solved 14")
+    )
     assert.isDefined(miss)
     assert.match(findings.join(), /one step would cool it/)
   })
 
   it("reports a planner that does not see pins", () => {
-    const { findings, miss } = judge(spoiled({ input: (snapshot) => ({ ...snapshot, pins: [] }) }), 50)
+    const { findings, miss } = judge(spoiled({ input: (snapshot) => ({ ...snapshot, pins: [] }) }), named("solved 6"))
     assert.strictEqual(miss, "stays broken: pin")
     assert.include(findings, "rest is balanced")
   })
 
   it("reports moves that run together although one needs the other's room", () => {
     assert.include(
-      judge(spoiled({ output: inOneWave }), 81).findings,
+      judge(spoiled({ output: inOneWave }), named("solved 9")).findings,
       "a wave takes a node over its limit while it runs"
     )
   })
