@@ -112,6 +112,21 @@ const toInput = ({ depth, kind, nodes, shards, tenants, uses, width }) => {
 /** An input for `makeSnapshot`. */
 export const anyCluster = anyParts.map(toInput)
 
+/** The same, with every limit between 80 and 180 % of the mean load of an active node. */
+export const anyTightCluster = fc
+  .noBias(fc.tuple(anyCluster, upTo(150, 100), fc.array(pair(upTo(120, 80)), { minLength: 8, maxLength: 8 })))
+  .map(([cluster, headroom, percents]) => {
+    const active = Math.max(1, cluster.nodes.filter(({ condition }) => condition === "active").length)
+    const loadOf = ({ followerLoad, load, replicas, wanted }, d) =>
+      load[d] + ((wanted ?? Math.max(1, replicas.length)) - 1) * (followerLoad ?? load)[d]
+    const means = cluster.dimensions.map(
+      (_, d) => cluster.shards.reduce((sum, one) => sum + loadOf(one, d), 0) / active
+    )
+    const limitOf = (node) => means.map((mean, d) => Math.ceil((mean * headroom * percents[node][d]) / 10_000))
+    const nodes = cluster.nodes.map((node, index) => Object.assign({}, node, { limit: limitOf(index) }))
+    return Object.assign({}, cluster, { nodes })
+  })
+
 export const anySettings = fc
   .record(
     {

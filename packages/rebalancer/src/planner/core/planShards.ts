@@ -41,10 +41,10 @@ import { amountUnmet, findOverLimit } from "./model/unmet.ts"
 import { findUnsettled } from "./model/unsettled.ts"
 import { dropSurplus } from "./repair/dropSurplus.ts"
 import { withGatherings } from "./repair/gatherTenants.ts"
-import { mayRepack, repair, repairTogether } from "./repair/repair.ts"
+import { mayRepack, rehome, repair, repairTogether } from "./repair/repair.ts"
 import { spreadRepairs } from "./repair/spreadRepairs.ts"
 import { gatherRuns, mendedByRuns } from "./runs/gatherRuns.ts"
-import { growByRuns } from "./runs/growByRuns.ts"
+import { growByRuns, newNodes } from "./runs/growByRuns.ts"
 import { draftPlan, type SearchOutcome } from "./schedule/draft.ts"
 
 /** The settings of `planShards`. */
@@ -166,7 +166,10 @@ const searchSingles = (search: Search, settings: PlannerSettings, isHot: () => b
 /** New nodes are filled first. Balance goes on from there only if a node is still hot. */
 const searchRuns = (search: Search, settings: PlannerSettings, isHot: () => boolean): Outcome => {
   const { layout } = search
-  const hasGrown = isHot() && growByRuns(layout, settings)
+  const mayGrow = isHot() && newNodes(layout, settings).length > 0
+  // The runs would take the room of the shards without an owner.
+  if (mayGrow) rehome(search)
+  const hasGrown = mayGrow && growByRuns(layout, settings)
   const initial = standingOf(layout)
   // A drain's moves come first, and alone in a pause. So its runs must fit without the room that other moves would make: those wait for the next plan.
   const mended = repair(search, true)

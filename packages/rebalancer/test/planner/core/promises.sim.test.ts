@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import * as fc from "fast-check"
 
 import { makeSnapshot, planShards } from "../../../src/index.ts"
-import { anyCluster, anySettings } from "../../support/anyCluster.ts"
+import { anyCluster, anySettings, anyTightCluster } from "../../support/anyCluster.ts"
 import { followPlans } from "../../support/followPlans.ts"
 
 /** `COTERIE_SNAPSHOTS=100000` searches longer. */
@@ -15,6 +15,13 @@ describe("plans that are carried out until one is empty", () => {
         assert.isDefined(followPlans(cluster, settings).plan.rest)
       ),
       { numRuns }
+    )
+  })
+
+  it("end under tight limits, with one move each", { timeout: 1_800_000 + 20 * numRuns }, () => {
+    fc.assert(
+      fc.property(anyTightCluster, (cluster) => assert.isDefined(followPlans(cluster, { maxMoves: 1 }).plan.rest)),
+      { numRuns: numRuns / 4 }
     )
   })
 
@@ -156,6 +163,26 @@ describe("plans that are carried out until one is empty", () => {
     ]
     const cluster = { dimensions: ["bytes"], nodes, shards, tenants, resting: [2], amounts: ["bytes"] }
     assert.isDefined(followPlans(cluster, { maxMoves: 1, seed: 275, start: 0.3, settle: 0.1 }).plan.rest)
+  })
+
+  it("don't make room for one chain of moves, and then take it back for another", () => {
+    const limits = [95, 76, 75, 82, 86]
+    const nodes = "12102".split("").map((zone, id) => ({ id: `${id}`, domains: [zone], limit: [limits[id]] }))
+    const loads = [1, 27, 51, 41, 34, 48, 35, 44, 40, 57, 8, 2]
+    const shards = "234040213133".split("").map((on, shard) => ({ replicas: [on], load: [loads[shard]] }))
+    const cluster = { dimensions: ["bytes"], nodes, shards, amounts: ["bytes"] }
+    assert.isDefined(followPlans(cluster, { maxMoves: 1 }).plan.rest)
+  })
+
+  it("give a slot an owner before an empty node takes its share of runs", () => {
+    const nodes = [
+      { id: "a", limit: [100] },
+      { id: "b", limit: [100] },
+      { id: "new", limit: [70] }
+    ]
+    const slots = (on: string) => Array.from({ length: 10 }, () => ({ replicas: [on], load: [9] }))
+    const shards = [...slots("a"), ...slots("b"), { replicas: [], load: [60] }]
+    assert.isEmpty(followPlans({ dimensions: ["bytes"], nodes, shards, prefersRuns: true }).plan.stranded)
   })
 
   it("balance one move at a time", () => {

@@ -12,6 +12,9 @@ export type Imbalance = (loads: Loads, node: number) => number
 /** Sums of loads differ by this much when only their order does. */
 export const rounding = 1e-9
 
+/** What a node adds to the imbalance by being this full. */
+export const overloadAt = (ratio: number, goal: number): number => eighthPower(Math.max(1, ratio / goal))
+
 /**
  * The measure is steep above the goal, so the fullest nodes decide. If a tenant may use only n1, n2 and n3, which carry
  * 325, 325 and 100 %, then 250 % each is progress, although as much load stays above the goal.
@@ -26,8 +29,7 @@ export const imbalanceIn = (layout: Layout, settings: PlannerSettings, hasCounts
   return (loads, node) => {
     if (open[node] !== 1) return 0
     const ratio = fullness(loads, node)
-    if (!hasCounts)
-      return eighthPower(Math.max(1, ratio / (1 + settings.settle))) + Math.max(0, 1 - 2 * settings.start - ratio) ** 2
+    if (!hasCounts) return overloadAt(ratio, 1 + settings.settle) + Math.max(0, 1 - 2 * settings.start - ratio) ** 2
     return ratio === 0 ? 0 : (ratio * (ratio / perCopy(node) + 1)) / 2
   }
 }

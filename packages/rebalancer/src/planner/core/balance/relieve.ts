@@ -19,6 +19,7 @@ import { copyOn, mayBalance } from "../model/rules.ts"
 import { candidates, findRoomy, randomBelow, type Search } from "../model/search.ts"
 import { repack } from "../repair/repack.ts"
 import { gainNeeded, isWorthCopying } from "./copyCost.ts"
+import { overloadAt } from "./progress.ts"
 
 /** A step must lower the fullness by this much of a fair share: less is not worth a move. */
 const gainMin = 1e-3
@@ -105,7 +106,7 @@ const improve = (search: Search, node: number, mayExchange: boolean): boolean =>
   const own = sample(search, weightyCopies(search, node))
   const partners = candidates(search, partnersMax).filter((partner) => partner !== node)
   const idle: Step = { row: -1, to: -1, back: -1, peak: fullness(layout, node) - gainMin }
-  const move = partners.reduce((best, partner) => tryMoves(search, own, partner, best), idle)
+  const move = partners.reduce((best, partner) => tryMoves(search, own, partner, best, !mayExchange), idle)
   // An exchange costs two moves: only where one is not enough.
   const best =
     move.peak <= goal || !mayExchange
@@ -142,16 +143,27 @@ const weightyCopies = (search: Search, node: number): Int32Array => {
 const sample = (search: Search, rows: Int32Array, most = copiesMax): Int32Array =>
   rows.length <= most ? rows : Int32Array.from({ length: most }, () => rows[randomBelow(search, rows.length)]!)
 
-const tryMoves = (search: Search, own: Int32Array, partner: number, found: Step): Step => {
+const tryMoves = (search: Search, own: Int32Array, partner: number, found: Step, mustHelpAlone: boolean): Step => {
   const { layout } = search
   let best = found
   for (const row of own) {
     const peak = Math.max(fullnessWith(layout, layout.home[row]!, row, -1), fullnessWith(layout, partner, row, 1))
-    if (peak < best.peak && mayBalance(layout, row, partner) && isWorthCopying(layout, row, partner))
+    if (peak >= best.peak || (mustHelpAlone && !helpsAlone(search, row, partner))) continue
+    if (mayBalance(layout, row, partner) && isWorthCopying(layout, row, partner))
       best = { row, to: partner, back: -1, peak }
   }
   search.effort -= 2 * own.length * layout.dimensions
   return best
+}
+
+/**
+ * A move may lower the fullest node a little and overload its target. No plan holds that move alone, so it must not
+ * take the room of better ones.
+ */
+const helpsAlone = ({ goal, layout }: Search, row: number, to: number): boolean => {
+  const change = (node: number, sign: 1 | -1): number =>
+    overloadAt(fullnessWith(layout, node, row, sign), goal) - overloadAt(fullness(layout, node), goal)
+  return change(layout.home[row]!, -1) + change(to, 1) < 0
 }
 
 const tryExchanges = (search: Search, own: Int32Array, partner: number, found: Step): Step => {

@@ -59,6 +59,15 @@ export const startFromHere = (layout: Layout): Layout => ({
   guests: layout.guests.map(() => [])
 })
 
+/** A working copy whose copies move independently of this one's. */
+export const copyOfLayout = (layout: Layout): Layout => ({
+  ...layout,
+  ...standingOf(layout),
+  guests: layout.guests.map((rows, node) =>
+    rows.filter((row) => layout.home[row] === node && layout.start[row] !== node)
+  )
+})
+
 /** How many copies the shard lacks. Negative if it has too many, and 0 if it states no number. */
 export const missingCopies = ({ copies, home, rules }: Layout, shard: number): number => {
   let missing = rules.wanted?.[shard] ?? 0

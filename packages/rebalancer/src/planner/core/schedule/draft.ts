@@ -4,7 +4,7 @@
  */
 import { type Imbalance, rounding } from "../balance/progress.ts"
 import { relieveTogether, sequenceGains } from "../balance/relieve.ts"
-import { fullestIn, type Layout, restore, standingOf, takeStep } from "../model/layout.ts"
+import { copyOfLayout, fullestIn, type Layout, restore, standingOf, startFromHere, takeStep } from "../model/layout.ts"
 import type { ExplainedPlan, MoveCause } from "../model/plan.ts"
 import { type Search, startSearch } from "../model/search.ts"
 import type { PlannerSettings } from "../model/settings.ts"
@@ -169,10 +169,7 @@ const hasRepair = ({ before }: Task, draft: Draft): boolean => {
   const { moves, order } = draft.scheduled
   if (order.every((index) => draft.causeOf(moves.shard[index]!, moves.from[index]!) === "balance")) return false
   if (isWhole(draft) || order.some((index) => needsHome(before, moves.from[index]!))) return true
-  const after = { ...before, ...standingOf(before), guests: before.guests.map(() => []) }
-  for (const index of order)
-    takeStep(after, after.home.indexOf(moves.from[index]!, moves.shard[index]! * after.copies), moves.to[index]!)
-  return amountUnmet(after) < amountUnmet(before) - rounding
+  return amountUnmet(layoutAfter(before, draft)) < amountUnmet(before) - rounding
 }
 
 /**
@@ -186,10 +183,21 @@ const onlyBalancesBesideUnmet = (task: Task, draft: Draft): boolean =>
   !hasRepair(task, draft) &&
   amountUnmet(task.before) > 0
 
-/** The first kind of repair that has moves by itself, or else a sequence of repairs that fits into one plan. */
+/** The first draft that repairs something, or that makes room for a repair that the next plans will finish. */
 const draftRepair = (task: Task): Draft | undefined => {
+  for (const draft of repairDrafts(task)) if (hasRepair(task, draft) || isFinishedLater(task, draft)) return draft
+  return undefined
+}
+
+/** A sequence of this many repairs is worth starting, even if no plan can hold it. */
+const sequenceMax = 10
+
+/** Drafts that hold a repair or its first moves: each kind of repair by itself, and then all kinds in one sequence. */
+function* repairDrafts(task: Task): Generator<Draft, undefined> {
   const { before, layout, settings, snapshot } = task
   const uncut = { ...task, settings: { ...settings, maxMoves: Infinity } }
+  const startsRepair = (draft: Draft, outcome: SearchOutcome): boolean =>
+    hasRepair(task, draft) || (draft.scheduled.order.length > 0 && hasRepair(task, draftOf(uncut, outcome)))
   for (const kind of repairs) {
     // A chain may redirect a repair that was possible by itself, and make it wait for moves that wait for it.
     for (const isWithoutChains of [snapshot.prefersRuns, true]) {
@@ -197,17 +205,49 @@ const draftRepair = (task: Task): Draft | undefined => {
       const mended = repair(startSearch(layout, settings), isWithoutChains, [kind])
       const draft = draftOf(task, { mended })
       if (isWithoutChains !== true && stopsAfterHandover(task, draft)) continue
-      // Room for a repair that never follows would be taken back by the next plan.
-      if (hasRepair(task, draft) || (draft.scheduled.order.length > 0 && hasRepair(task, draftOf(uncut, { mended }))))
-        return draft
+      if (startsRepair(draft, { mended })) yield draft
       if (draft.scheduled.moves.count === 0) break
     }
   }
   const unmet = mayRepack(before) && snapshot.prefersRuns !== true ? amountUnmet(before) : 0
-  if (unmet === 0) return undefined
-  restore(layout, before)
-  const draft = draftOf(task, repairTogether(task.search, maxMovesOf(layout, settings)))
-  return isWhole(draft) && amountUnmet(layout) < unmet - rounding && startsWell(task, draft) ? draft : undefined
+  if (unmet === 0) return
+  const maxMoves = maxMovesOf(layout, settings)
+  for (const most of new Set([maxMoves, Math.max(maxMoves, sequenceMax)])) {
+    restore(layout, before)
+    const outcome = repairTogether(startSearch(layout, settings), most)
+    if (amountUnmet(layout) >= unmet - rounding) continue
+    const draft = draftOf(task, outcome)
+    if (isWhole(draft) ? startsWell(task, draft) : startsRepair(draft, outcome)) yield draft
+  }
+}
+
+/** How many plans `isFinishedLater` looks ahead. Each of them costs a pass over all copies. */
+const plansAheadIn = ({ home }: Layout): number => Math.min(16, Math.ceil(500_000 / home.length))
+
+/**
+ * Whether each of the next plans finds a shorter rest of the repair that this draft starts. A repair goes before
+ * balancing, so those plans will be made.
+ *
+ * The planner has no memory. Suppose that shard 3 leaves n1 to make room for shard 8, and the next search misses the
+ * rest of that chain. Balancing, or another chain, would bring shard 3 back, and the two plans would alternate
+ * forever.
+ */
+const isFinishedLater = (task: Task, draft: Draft, plans = plansAheadIn(task.before)): boolean => {
+  const before = startFromHere(layoutAfter(task.before, draft))
+  const next = { ...task, before, layout: copyOfLayout(before) }
+  const rest = repairDrafts(next).next().value
+  if (rest === undefined) return false
+  if (hasRepair(next, rest)) return true
+  if (rest.scheduled.moves.count >= draft.scheduled.moves.count) return false
+  return plans === 1 || isFinishedLater(next, rest, plans - 1)
+}
+
+/** A new working copy in which the draft's moves are done. */
+const layoutAfter = (before: Layout, { scheduled: { moves, order } }: Draft): Layout => {
+  const after = copyOfLayout(before)
+  for (const index of order)
+    takeStep(after, after.home.indexOf(moves.from[index]!, moves.shard[index]! * after.copies), moves.to[index]!)
+  return after
 }
 
 /** Whether a shard hands over only for a move that the plan leaves out. The next plan might hand it back. */

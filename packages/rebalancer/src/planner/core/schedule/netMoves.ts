@@ -155,8 +155,11 @@ const pairUp = (
   const first = lead.from < 0 && takers[0] === lead.to ? [{ from: -1, to: takers.shift()! }] : []
   const pairs: Array<Pair> = []
   for (const { domainOf } of rules.levels.toReversed()) {
-    for (const to of takers.slice()) {
-      const giver = givers.findIndex((from) => domainOf[from] === domainOf[to])
+    // If the lead changes its domain, the other copies choose first, so that the leader's two nodes are left over.
+    const isLeadApart = domainOf[lead.from] !== domainOf[lead.to]
+    for (const to of isLeadApart ? takers.toReversed() : takers.slice()) {
+      const isNear = (from: number): boolean => domainOf[from] === domainOf[to]
+      const giver = isLeadApart ? givers.findLastIndex(isNear) : givers.findIndex(isNear)
       if (giver < 0) continue
       pairs.unshift({ from: givers.splice(giver, 1)[0]!, to })
       takers.splice(takers.indexOf(to), 1)
