@@ -112,13 +112,14 @@ const toInput = ({ depth, kind, nodes, shards, tenants, uses, width }) => {
 /** An input for `makeSnapshot`. */
 export const anyCluster = anyParts.map(toInput)
 
+const loadOf = ({ followerLoad, load, replicas, wanted }, d) =>
+  load[d] + ((wanted ?? Math.max(1, replicas.length)) - 1) * (followerLoad ?? load)[d]
+
 /** The same, with every limit between 80 and 180 % of the mean load of an active node. */
 export const anyTightCluster = fc
   .noBias(fc.tuple(anyCluster, upTo(150, 100), fc.array(pair(upTo(120, 80)), { minLength: 8, maxLength: 8 })))
   .map(([cluster, headroom, percents]) => {
     const active = Math.max(1, cluster.nodes.filter(({ condition }) => condition === "active").length)
-    const loadOf = ({ followerLoad, load, replicas, wanted }, d) =>
-      load[d] + ((wanted ?? Math.max(1, replicas.length)) - 1) * (followerLoad ?? load)[d]
     const means = cluster.dimensions.map(
       (_, d) => cluster.shards.reduce((sum, one) => sum + loadOf(one, d), 0) / active
     )

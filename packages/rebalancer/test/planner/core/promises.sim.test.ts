@@ -180,8 +180,8 @@ describe("plans that are carried out until one is empty", () => {
       { id: "b", limit: [100] },
       { id: "new", limit: [70] }
     ]
-    const slots = (on: string) => Array.from({ length: 10 }, () => ({ replicas: [on], load: [9] }))
-    const shards = [...slots("a"), ...slots("b"), { replicas: [], load: [60] }]
+    const owned = Array.from({ length: 20 }, (_, slot) => ({ replicas: [slot < 10 ? "a" : "b"], load: [9] }))
+    const shards = [...owned, { replicas: [], load: [60] }]
     assert.isEmpty(followPlans({ dimensions: ["bytes"], nodes, shards, prefersRuns: true }).plan.stranded)
   })
 

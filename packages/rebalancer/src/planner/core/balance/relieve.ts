@@ -106,7 +106,8 @@ const improve = (search: Search, node: number, mayExchange: boolean): boolean =>
   const own = sample(search, weightyCopies(search, node))
   const partners = candidates(search, partnersMax).filter((partner) => partner !== node)
   const idle: Step = { row: -1, to: -1, back: -1, peak: fullness(layout, node) - gainMin }
-  const move = partners.reduce((best, partner) => tryMoves(search, own, partner, best, !mayExchange), idle)
+  const givenTo = (partner: number) => (mayExchange ? own : own.filter((row) => helpsAlone(search, row, partner)))
+  const move = partners.reduce((best, partner) => tryMoves(search, givenTo(partner), partner, best), idle)
   // An exchange costs two moves: only where one is not enough.
   const best =
     move.peak <= goal || !mayExchange
@@ -143,13 +144,12 @@ const weightyCopies = (search: Search, node: number): Int32Array => {
 const sample = (search: Search, rows: Int32Array, most = copiesMax): Int32Array =>
   rows.length <= most ? rows : Int32Array.from({ length: most }, () => rows[randomBelow(search, rows.length)]!)
 
-const tryMoves = (search: Search, own: Int32Array, partner: number, found: Step, mustHelpAlone: boolean): Step => {
+const tryMoves = (search: Search, own: Int32Array, partner: number, found: Step): Step => {
   const { layout } = search
   let best = found
   for (const row of own) {
     const peak = Math.max(fullnessWith(layout, layout.home[row]!, row, -1), fullnessWith(layout, partner, row, 1))
-    if (peak >= best.peak || (mustHelpAlone && !helpsAlone(search, row, partner))) continue
-    if (mayBalance(layout, row, partner) && isWorthCopying(layout, row, partner))
+    if (peak < best.peak && mayBalance(layout, row, partner) && isWorthCopying(layout, row, partner))
       best = { row, to: partner, back: -1, peak }
   }
   search.effort -= 2 * own.length * layout.dimensions
