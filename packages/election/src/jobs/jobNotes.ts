@@ -10,7 +10,7 @@ import type { Runs } from "./core/runs.ts"
 import type { Tick } from "./core/ticks.ts"
 
 /**
- * Earlier releases replace this note if they cannot read it, and drop fields that they don't know. So it must stay as
+ * A process replaces this note if it cannot read it, and drops fields that it does not know. So the format must stay as
  * it is.
  */
 const TicksNote = Schema.Struct({

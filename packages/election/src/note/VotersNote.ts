@@ -2,8 +2,7 @@
  * `LeaderNote` stored on the disks of the voters of a `LeasedQuorumElection`. It survives as long as a majority of
  * those disks does.
  *
- * The rules are in `core/noteVoter.ts` and `core/noteLeader.ts`. Voters of earlier releases don't store the note, and
- * it cannot be opened until a majority does.
+ * The rules are in `core/noteVoter.ts` and `core/noteLeader.ts`.
  */
 import { Heartbeats, type NodeId, PeerCall, PeerCalls } from "@coterie/membership"
 import { logSeldom } from "@coterie/membership/logSeldom"

@@ -37,7 +37,7 @@ const quorumBeat = (): (() => unknown) => {
 
 /** An acceptor that renews the vote it lends to the leader. */
 const leasedRenewal = (): (() => unknown) => {
-  let state = startLeasedQuorum({ self: "b", members, timing, promised: 0, nowMillis: 0 })
+  let state = startLeasedQuorum({ self: "b", run: "1", members, timing, promised: 0, nowMillis: 0 })
   let nowMillis = 0
   return () => {
     nowMillis += 1000
@@ -50,6 +50,7 @@ const leasedRenewal = (): (() => unknown) => {
         kind: nowMillis === 1000 ? "bid" : "renew",
         epoch: 1,
         sentAtMillis: nowMillis,
+        run: "1",
         config: configOf(members, timing)
       }
     })[0]

@@ -67,7 +67,7 @@ const NatsLook = Schema.Struct({
   ...JetStreamAnswers.fields,
   /** By server id: the ids of the servers whose replies reach it. Servers that could not be asked are missing. */
   heardBy: Schema.optional(Schema.ReadonlyMap(Text, Schema.ReadonlySet(Text))),
-  /** The optional requests that were denied, such as `HEALTHZ`. Earlier releases did not record them. */
+  /** The optional requests that were denied, such as `HEALTHZ`. Absent in older recordings. */
   denied: Schema.optional(Schema.Array(Text)),
   /** The driver has credentials for the system account. */
   hasSystemLogin: Schema.optional(Schema.Boolean),

@@ -13,7 +13,7 @@ export interface Ending {
 export interface Run extends Ending {
   readonly id: string
   readonly atMillis: number
-  /** That of its tick. Earlier releases leave it out. */
+  /** That of its tick. Absent in a run that an earlier release has stored. */
   readonly periodMillis?: number
   readonly endedAtMillis: number
   readonly durationMillis: number
@@ -54,13 +54,10 @@ export const comeTooOften = ({ recent }: Runs, tick: Tick): boolean =>
     .filter(({ atMillis, periodMillis }) => periodMillis === tick.periodMillis && atMillis < tick.atMillis)
     .some(({ atMillis }, index, { length }) => tick.atMillis - atMillis < (length - index - 0.5) * tick.periodMillis)
 
-/**
- * The tick with the name of its process in its id. One write then records both, in a note that earlier releases still
- * read.
- */
+/** The tick with the name of its process in its id. One write then records both. */
 export const signed = (tick: Tick, self: string): Tick => ({ ...tick, id: holderName(self, tick.id) })
 
-/** The process that recorded the tick. Undefined for an earlier release, which records no outcome either. */
+/** The process that recorded the tick. Undefined if version 1.0 stored the tick, which then has no outcome either. */
 export const signerOf = ({ id }: Tick): string | undefined => (id.includes("#") ? nodeOf(id) : undefined)
 
 const errorLengthMax = 200

@@ -27,10 +27,7 @@ export interface Tick {
 /** Whether an operator has asked for this run. It uses up no tick of the schedule. */
 export const isManual = ({ periodMillis }: Tick): boolean => periodMillis === 0
 
-/**
- * A manual run is recorded as the tick of a job with this name. Earlier releases keep that entry, and take no notice of
- * it.
- */
+/** A manual run is recorded as the tick of a job with this name. */
 export const manualEntryOf = (job: string): string => `${job}#manual`
 
 /** What the process that holds a tick knows. */
@@ -46,7 +43,7 @@ export interface TickContext {
  * - `dueDespiteFuture`: the same, but the last tick lies in the future, so a clock is or was wrong.
  * - `done`: this tick or a later one is recorded.
  * - `expired`: the tick has not run, and is a period old.
- * - `unknown`: nothing is recorded, so an earlier release may have run the tick, or the store has lost it.
+ * - `unknown`: nothing is recorded, so the store may have lost the record of a run.
  */
 export type Verdict = "due" | "dueDespiteFuture" | "done" | "expired" | "unknown"
 

@@ -75,7 +75,7 @@ const nextTransitions = ({ spec }: LeaseObject): number => ((spec.leaseTransitio
 
 /**
  * The Lease after a takeover. Its epoch skips numbers where `epochMin` asks for that, as after a restore.
- * `leaseTransitions` always changes, and takes the whole step if it fits, because earlier releases read only that
+ * `leaseTransitions` always changes, and takes the whole step if it fits, so that the Lease needs no offset beside that
  * field.
  */
 export const takenOver = (before: LeaseObject, claim: TakeOver, nowMillis: number): LeaseDraft => {

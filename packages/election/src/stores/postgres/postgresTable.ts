@@ -72,8 +72,8 @@ export const makePostgresTable = Effect.fnUntraced(function* (run: RunStatement,
 
 /**
  * The table that the search path finds, or else the one in `public`, is the one that processes without a `schema` use.
- * So do earlier releases, which ignore `schema` in a URL. A second table would have a second leader. It counts only if
- * this user has `privilege` on it.
+ * Earlier releases also stored their leases there, whatever the URL said. A second table would have a second leader. It
+ * counts only if this user has `privilege` on it.
  */
 const choose = Effect.fnUntraced(function* (
   run: RunStatement,
@@ -92,7 +92,7 @@ const choose = Effect.fnUntraced(function* (
       Effect.annotateLogs({
         table: tableIn(found),
         keep: `set schema to ${found}, as with ?schema=${found} in the URL`,
-        move: `when no older release runs: ALTER TABLE ${tableIn(found)} SET SCHEMA ${escapeIdentifier(home)}`
+        move: `ALTER TABLE ${tableIn(found)} SET SCHEMA ${escapeIdentifier(home)}`
       })
     )
   }

@@ -10,15 +10,14 @@ import type { RedisReading } from "./core/redisLease.ts"
  * the time of the notes that the caller remembers; those notes if the server has lost them; the operation's own.
  *
  * The field `server` has the replication id of the last takeover or renewal, and `named` has that id with the
- * configuration epoch; earlier releases write only `server`. A release sets neither: it may come from a holder whose
- * successor the server has forgotten. A server that these fields do not name does nothing until the witnesses have
- * named it.
+ * configuration epoch; a lease that an earlier release has stored has only `server`. A release sets neither: it may
+ * come from a holder whose successor the server has forgotten. A server that these fields do not name does nothing
+ * until the witnesses have named it.
  *
  * A primary also gets a new replication id when its first replica or a backup connects, and an hour after the last has
  * left. It has lost nothing then, so it goes by the id in `server` until the next takeover or renewal. That writes the
- * new id, the only one that earlier releases trust. The field `process` proves that case: the process is the same, and
- * has received nothing as a replica since. A promotion shows in `master_replid2` as well, which `CONFIG RESETSTAT` does
- * not reset.
+ * new id. The field `process` proves that case: the process is the same, and has received nothing as a replica since. A
+ * promotion shows in `master_replid2` as well, which `CONFIG RESETSTAT` does not reset.
  *
  * Numbers stay text where they can, because Lua prints only 14 digits. Epochs and the notes' time rise with the
  * server's clock, in ms.

@@ -11,7 +11,7 @@ const Now = Schema.Struct({
   leader: Schema.NullOr(NodeId),
   term: Schema.Int.check(Schema.isGreaterThanOrEqualTo(0)),
   quorum: Schema.Struct({ alive: Schema.Int, needed: Schema.Int, present: Schema.Boolean }),
-  /** The voter sends a hint at the next change. Voters of earlier releases send none. */
+  /** The voter sends a hint at the next change. */
   hints: Schema.optionalKey(Schema.Boolean)
 })
 

@@ -25,7 +25,7 @@ export const countLeader = (
   if (notes === undefined) return Effect.succeed(Math.max(by.epoch, floor + 1))
   return Effect.gen(function* () {
     const { text = "", version: from = 0 } = (yield* notes.read(name, leadersNote)) ?? {}
-    // Earlier releases wrote their name here.
+    // A note that an earlier release has stored holds a name instead of a number.
     const drawn = Math.max(from, /^\d{1,15}$/.test(text) ? Number(text) : 0, floor) + 1
     return (yield* notes.write(name, leadersNote, { by, from, text: String(drawn) })) ? drawn : undefined
     // Renewals already report problems with the store.

@@ -14,7 +14,7 @@ const Request = Schema.Struct({
   ...shared,
   follower: Holder,
   confirms: Schema.optionalKey(Schema.Finite),
-  ttlMillis: Schema.optionalKey(Schema.Finite)
+  ttlMillis: Schema.Finite
 })
 const Reply = Schema.Struct({
   ...shared,

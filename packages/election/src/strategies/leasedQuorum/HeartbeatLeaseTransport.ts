@@ -15,8 +15,8 @@ import { type LeaseHandlers, LeaseTransport } from "./LeaseTransport.ts"
 const epochMax = 2 ** 52
 const epoch = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: epochMax }))
 const millis = Schema.Finite
-/** Identifies the sender's process. Older releases omit it. */
-const run = Schema.optionalKey(Schema.String.check(Schema.isPattern(/^[0-9a-z]{0,32}$/)))
+/** Identifies the sender's process. */
+const run = Schema.String.check(Schema.isPattern(/^[0-9a-z]{0,32}$/))
 const kind = Schema.Literals(["bid", "renew", "query"])
 const GrantReport = Schema.Struct({
   holder: NodeId,
@@ -60,7 +60,7 @@ const Messages = Schema.Array(
       asker: run,
       ...claiming,
       waitsFor: Schema.optionalKey(NodeId),
-      rival: run,
+      rival: Schema.optionalKey(run),
       rivalMillis: Schema.optionalKey(millis.check(Schema.isGreaterThanOrEqualTo(0)))
     }),
     Schema.TaggedStruct("Release", { epoch, reserveFor: Schema.NullOr(NodeId), run })

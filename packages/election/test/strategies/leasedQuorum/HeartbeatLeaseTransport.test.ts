@@ -15,10 +15,11 @@ const query: LeaseMessage = {
   kind: "query",
   epoch: 0,
   sentAtMillis: 1,
-  config
+  config,
+  run: "1"
 }
 const bid: LeaseMessage = { ...query, kind: "bid", epoch: 3 }
-const release: LeaseMessage = { _tag: "Release", epoch: 3, reserveFor: null }
+const release: LeaseMessage = { _tag: "Release", epoch: 3, reserveFor: null, run: "1" }
 
 /** Node a between heartbeats and calls that the test makes by hand; `onRound` and `onMessage` are the election's. */
 const transportOf = Effect.fnUntraced(function* (election: {

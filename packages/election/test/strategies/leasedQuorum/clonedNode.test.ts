@@ -5,49 +5,22 @@ import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, Logger } from "effect"
 import { TestClock } from "effect/testing"
 
-import {
-  Election,
-  HeartbeatLeaseTransport,
-  LeasedQuorumElection,
-  LeaseTransport,
-  PromiseStore
-} from "../../../src/index.ts"
+import { Election, HeartbeatLeaseTransport, LeasedQuorumElection, PromiseStore } from "../../../src/index.ts"
 import { present } from "../../support/present.ts"
 
 const peers = ["a", "b", "c"].map((id) => ({ id, address: id }))
 
 type Node = Election["Service"]
 
-const strip = <M extends object>(message: M): M => {
-  const { asker: _a, rival: _b, run: _c, yields: _d, ...old } = message as M & Record<string, unknown>
-  return old as unknown as M
-}
-
-/** A transport of releases that knew no processes: they neither send nor read their names. */
-const oldFormat = Layer.effect(
-  LeaseTransport,
-  Effect.map(LeaseTransport, (transport) => {
-    return LeaseTransport.of({
-      ...transport,
-      send: (to, message) => transport.send(to, strip(message)),
-      attach: (handlers) =>
-        transport.attach({
-          ...handlers,
-          onMessage: (from, message) => handlers.onMessage(from, strip(message))
-        })
-    })
-  })
-).pipe(Layer.provide(HeartbeatLeaseTransport.layer))
-
 /** Starts nodes at places of one network. */
 const makeNetwork = Effect.map(makeMemoryNetwork, (network) => ({
   network,
-  start: (self: string, { at = self, transport = HeartbeatLeaseTransport.layer } = {}) =>
+  start: (self: string, { at = self } = {}) =>
     Effect.map(
       Layer.build(
         Layer.fresh(
           LeasedQuorumElection.layer().pipe(
-            Layer.provide([transport, PromiseStore.layerMemory]),
+            Layer.provide([HeartbeatLeaseTransport.layer, PromiseStore.layerMemory]),
             Layer.provide(HeartbeatMembership.layer({ cluster: "test", self, peers })),
             Layer.provide(network.layer(at))
           )
@@ -109,27 +82,4 @@ describe("a second process with the leader's id", () => {
       assert.deepStrictEqual(said, [])
     }).pipe(Effect.provide(layer))
   })
-})
-
-describe("nodes of the release before, which name no process", () => {
-  for (const old of [["a"], ["b", "c"]]) {
-    it.effect(`${old.join(" and ")} elect with the others, and vote for them`, () =>
-      Effect.gen(function* () {
-        const { network, start } = yield* makeNetwork
-        const nodes = yield* Effect.forEach(["a", "b", "c"], (self) =>
-          start(self, old.includes(self) ? { transport: oldFormat } : {})
-        )
-        assert.strictEqual(yield* mostLeaders(nodes, 5), 1)
-        const [a, b, c] = nodes
-        assert.isTrue(yield* present(a).isLeader)
-        const links = ["b", "c"].flatMap((other) => [["a", other] as const, [other, "a"] as const])
-        yield* Effect.forEach(links, ([from, to]) => network.cut(from, to))
-        assert.strictEqual(yield* mostLeaders(nodes, 10), 1)
-        assert.lengthOf(yield* leadersOf([present(b), present(c)]), 1)
-        // So that nobody waits for an answer at the end.
-        yield* Effect.forEach(links, ([from, to]) => network.heal(from, to))
-        assert.strictEqual(yield* mostLeaders(nodes, 5), 1)
-      })
-    )
-  }
 })

@@ -14,6 +14,7 @@ const bid = (epoch: number): LeaseMessage => ({
   kind: "bid",
   epoch,
   sentAtMillis: 0,
+  run: "1",
   config: configOf(members, leasedTiming)
 })
 

@@ -54,10 +54,7 @@ export const resolve = (
 
 const rankOf = ({ level }: Finding): number => ["outage", "problem", "note"].indexOf(level)
 
-/**
- * Earlier agents and engines without rules give no `subject`, so their findings may differ although their keys are
- * equal.
- */
+/** Engines without rules give no `subject`, so their findings may differ although their keys are equal. */
 const firstOfEach = (findings: ReadonlyArray<Finding>): ReadonlyArray<Finding> =>
   [
     ...Map.groupBy(findings, (finding) => (finding.explains === undefined ? finding : findingKey(finding))).values()

@@ -11,10 +11,9 @@
  *   has confirmed a renewal that was sent after every such cover had ended. A term that is forgotten before that never
  *   settles, and ends within one `ttl`.
  *
- * So a leader that was paused and replaced wakes without a cover. Earlier releases don't wait to settle, and a process
- * with a shorter `ttl` settles too soon: a leader that has heard from either gives no covers for `outageMillis`. The
- * exception is a new process at an empty store. It cannot tell that store from a new one, so it leads and settles at
- * once.
+ * So a leader that was paused and replaced wakes without a cover. A process with a shorter `ttl` settles too soon, so a
+ * leader that has heard of another `ttl` gives no covers for `outageMillis`. The exception is a new process at an empty
+ * store. It cannot tell that store from a new one, so it leads and settles at once.
  */
 import type { FollowRequest } from "./failsafe.ts"
 import type { ContenderState, ContenderTiming } from "./leaseContenderState.ts"

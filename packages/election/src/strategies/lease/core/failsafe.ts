@@ -36,8 +36,8 @@ export interface FollowRequest extends Term {
   readonly sentAtMillis: number
   /** `repliedAtMillis` of the last reply in this term. */
   readonly confirms?: number
-  /** The follower's `ttl`. Releases that know no covers send none. */
-  readonly ttlMillis?: number
+  /** The follower's `ttl`. */
+  readonly ttlMillis: number
 }
 
 /** The leader has listed the follower. */

@@ -85,7 +85,7 @@ export const decideGrant = (
       promised: Math.max(acceptor.promised, request.epoch),
       grant: {
         holder: from,
-        run: request.run ?? "",
+        run: request.run,
         epoch: request.epoch,
         expiresAtMillis: nowMillis + leaseMillis,
         established
@@ -99,7 +99,7 @@ export const decideGrant = (
 const refusal = (
   acceptor: LeaseAcceptor,
   from: string,
-  { epoch, kind, run = "" }: LeaseRequest,
+  { epoch, kind, run }: LeaseRequest,
   nowMillis: number
 ): LeaseRefusal | undefined => {
   if (nowMillis < acceptor.bootUntilMillis) return "booting"
@@ -128,7 +128,7 @@ export const acceptRelease = (
   release: LeaseRelease,
   { nowMillis, reserveMillis }: { readonly nowMillis: number; readonly reserveMillis: number }
 ): LeaseAcceptor => {
-  const { run = "" } = release
+  const { run } = release
   if (release.epoch <= releasedBy(acceptor, from, run)) return acceptor
   const grant = activeGrant(acceptor, nowMillis)
   const frees = grant === undefined || (isOf(grant, from, run) && grant.epoch <= release.epoch)

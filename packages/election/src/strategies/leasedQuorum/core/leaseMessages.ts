@@ -2,8 +2,7 @@
  * The messages between the nodes of a leased quorum: plain JSON that fits in a heartbeat, with `null` for an absent
  * value.
  *
- * A grant belongs to a run, which is one process of a node. Nodes of older releases send no run id, and ignore those of
- * others.
+ * A grant belongs to a run, which is one process of a node.
  */
 
 /** What `configOf` hashes. */
@@ -13,7 +12,7 @@ export type LeaseSettings = {
   readonly listVersion: number
 }
 
-/** For a receiver that may have other settings; see `otherLeaders.ts`. Earlier releases send neither field. */
+/** For a receiver that may have other settings; see `otherLeaders.ts`. */
 type Claiming = {
   readonly settings?: LeaseSettings
   /** The lease that the sender holds, bids for, or has voted for. */
@@ -31,7 +30,7 @@ export type LeaseRequest = Claiming & {
   /** The sender's `configOf`, a hash of its voters and its lease; another one than the acceptor's own is refused. */
   readonly config: string
   /** The process that asks, see `runName`. */
-  readonly run?: string
+  readonly run: string
   /** The sender knows an older process with its id, and lends no vote. */
   readonly yields?: boolean
 }
@@ -69,19 +68,16 @@ export type LeaseAnswer = Claiming & {
   /** False after it stepped down, for one cooldown, and while it cannot save promises. */
   readonly willing: boolean
   /** The process that answers. */
-  readonly run?: string
+  readonly run: string
   /** As in a request. */
   readonly yields?: boolean
   /** The process that asked: another one with the same id may get this answer, and must not count it. */
-  readonly asker?: string
+  readonly asker: string
   /** Another process with the asker's id, which counts here instead, or runs beside it. */
   readonly rival?: string
   /** In how many ms the acceptor forgets `rival`, if that has been silent since the asker appeared, as after a restart. */
   readonly rivalMillis?: number
-  /**
-   * A node that may lead with other settings. The acceptor refuses bids meanwhile, as `booting`, which earlier releases
-   * understand.
-   */
+  /** A node that may lead with other settings. The acceptor refuses bids meanwhile, as `booting`. */
   readonly waitsFor?: string
 }
 
@@ -91,7 +87,7 @@ export type LeaseRelease = {
   readonly epoch: number
   readonly reserveFor: string | null
   /** The process that lets go. */
-  readonly run?: string
+  readonly run: string
 }
 
 /** Any message of the protocol. */

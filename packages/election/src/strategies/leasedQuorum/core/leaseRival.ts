@@ -28,7 +28,7 @@ import { epochIn, type LeaseAnswer, type LeaseMessage } from "./leaseMessages.ts
 export const toldRival = (
   { peers, timing }: LeasedQuorumState,
   from: string,
-  { rival, rivalMillis = Infinity, run: toldBy = "" }: LeaseAnswer,
+  { rival, rivalMillis = Infinity, run: toldBy }: LeaseAnswer,
   nowMillis: number
 ): PeerReport["rival"] => {
   if (rival !== undefined)
@@ -49,7 +49,7 @@ export const noteProcess = (
   message: LeaseMessage,
   nowMillis: number
 ): readonly [LeasedQuorumState, MemberRun] => {
-  const { run = "" } = message
+  const { run } = message
   const known = before.contacts.get(from)
   const yields = message._tag === "Release" || message.yields === true
   const process = hearRun(known?.process, { run, yields }, nowMillis, runTimingOf(before.timing))

@@ -49,15 +49,15 @@ export const startLeasedQuorum = (options: {
   readonly timing: LeasedQuorumTiming
   readonly promised: number
   readonly nowMillis: number
-  /** Name of this process, see `runName`; without one it cannot be told from another with its id. */
-  readonly run?: string
+  /** Name of this process, see `runName`. */
+  readonly run: string
   /** The version of `members`. Default 0, the configured list. */
   readonly listVersion?: number
 }): LeasedQuorumState => {
   const members = [...new Set([...options.members, options.self])].toSorted()
   return {
     self: options.self,
-    run: options.run ?? "",
+    run: options.run,
     startedMillis: options.nowMillis,
     namedRival: undefined,
     members,
@@ -216,7 +216,7 @@ const poll = (state: LeasedQuorumState, nowMillis: number, random: number): Step
 
 /** Notes which process of the member speaks, and takes its message in if that process counts. */
 const hear = (before: LeasedQuorumState, from: string, message: LeaseMessage, nowMillis: number): Step => {
-  const { run = "" } = message
+  const { run } = message
   const timing = runTimingOf(before.timing)
   const known = before.contacts.get(from)
   const [state, process] = noteProcess(before, from, message, nowMillis)
@@ -257,7 +257,7 @@ const receiveUncounted = (state: LeasedQuorumState, from: string, message: Lease
         : [state, nothing]
     case "Release": {
       const { grant } = state.acceptor
-      return grant !== undefined && isOf(grant, from, message.run ?? "")
+      return grant !== undefined && isOf(grant, from, message.run)
         ? onRelease(state, from, message, nowMillis)
         : [state, nothing]
     }
@@ -307,7 +307,7 @@ const onRequest = (
 const waitsForOtherLeader = (
   state: LeasedQuorumState,
   from: string,
-  { kind, run = "" }: LeaseRequest,
+  { kind, run }: LeaseRequest,
   nowMillis: number
 ): boolean => {
   if (awaitedClaim(state, nowMillis) === undefined) return false
@@ -323,7 +323,7 @@ const answerTo = (
   asked: LeaseRequest,
   { nowMillis, verdict }: { readonly nowMillis: number; readonly verdict: LeaseAnswer["verdict"] }
 ): Step => {
-  const { run = "" } = asked
+  const { run } = asked
   const process = state.contacts.get(from)?.process
   const timing = runTimingOf(state.timing)
   const rival = rivalOf(process, run, timing)
@@ -342,7 +342,7 @@ const answerTo = (
     seesQuorum: mayVote && seesQuorum(state, nowMillis),
     willing: isWilling(state, state.self, nowMillis),
     run: state.run,
-    ...(asked.run === undefined ? {} : { asker: asked.run }),
+    asker: run,
     ...(rival === undefined ? {} : { rival }),
     ...(rivalMillis === undefined ? {} : { rivalMillis }),
     ...(waitsFor === undefined ? {} : { waitsFor }),
@@ -360,7 +360,7 @@ const isDeferred = (state: LeasedQuorumState, from: string, nowMillis: number): 
 
 const onAnswer = (state: LeasedQuorumState, from: string, answer: LeaseAnswer, nowMillis: number): Step => {
   // An answer to another process with this node's id lends us nothing.
-  if (answer.asker !== undefined && answer.asker !== state.run) return [state, nothing]
+  if (answer.asker !== state.run) return [state, nothing]
   const { leaseMillis } = state.timing
   const grant =
     answer.grant === null

@@ -101,7 +101,7 @@ interface Claim {
 /** State of one node of a leased quorum. */
 export interface LeasedQuorumState {
   readonly self: string
-  /** This process: grants belong to it, not to the id. Empty for one without a name, as in older releases. */
+  /** This process: grants belong to it, not to the id. */
   readonly run: string
   readonly startedMillis: number
   /** The other process with this node's id that was reported last. */

@@ -20,8 +20,7 @@
  *    the survivors.
  *
  * Unlike a shared voter, these rules depend on messages that arrive. A majority of one list elects alone if none of its
- * nodes exchanges lease messages with the other leader. Nodes of earlier releases send no claims, and ignore those of
- * others.
+ * nodes exchanges lease messages with the other leader.
  */
 import { isLive } from "../../../leadership/core/liveness.ts"
 import { quorumSize } from "../../../leadership/core/quorumSize.ts"

@@ -41,7 +41,7 @@ export interface VoterReport {
   readonly folder?: string | undefined
   /** Whether it votes under the list that it has. */
   readonly votes: boolean
-  /** Whether its directory is a founder. Earlier releases don't say; the leader takes them out and adds them again. */
+  /** Whether its directory is a founder. */
   readonly isFounder?: boolean | undefined
 }
 

@@ -19,7 +19,7 @@ const steady = (leaseMillis = 4000, deadAfterMillis = leaseMillis) => {
   }
   let nowMillis = 0
   const states = new Map(
-    members.map((self) => [self, startLeasedQuorum({ self, members, timing, promised: 0, nowMillis })])
+    members.map((self) => [self, startLeasedQuorum({ self, run: "1", members, timing, promised: 0, nowMillis })])
   )
   const stateOf = (id: string) => states.get(id) ?? assert.fail(id)
   /** Runs a round in which messages of `mute` are lost. Returns whom b asked. */

@@ -39,6 +39,7 @@ const request = (run: string, kind: LeaseRequest["kind"], epoch = 0): LeaseReque
 const answer = (run: string, said: Partial<LeaseAnswer> = {}): LeaseAnswer => ({
   _tag: "Answer",
   run,
+  asker: "a1",
   kind: "query",
   epoch: 0,
   sentAtMillis: 0,
@@ -81,7 +82,7 @@ describe.each([
 
 it("a copy lends no vote when a peer that has just restarted tells it of the original", () => {
   const copy = start("b", "b2")
-  copy.hear(10_000, "a", answer("a1"))
+  copy.hear(10_000, "a", answer("a1", { asker: "b2" }))
   copy.hear(11_000, "a", answer("a2", { asker: "b2", rival: "b1" }))
   assert.include(copy.hear(11_000, "c", request("c1", "bid", 1)), { verdict: "booting", yields: true })
 })
@@ -100,12 +101,12 @@ it.each([
 it("a warning of an elder holds until the process that gave it takes it back", () => {
   const a = start("a", "a2")
   const yields = () => a.hear(1000, "c", request("c1", "query"))
-  a.hear(1000, "b", answer("b1"))
-  a.hear(1000, "b", answer("b2", { rival: "a1" }))
-  a.hear(1000, "b", answer("b1"))
+  a.hear(1000, "b", answer("b1", { asker: "a2" }))
+  a.hear(1000, "b", answer("b2", { asker: "a2", rival: "a1" }))
+  a.hear(1000, "b", answer("b1", { asker: "a2" }))
   assert.propertyVal(yields(), "yields", true)
 
-  a.hear(1000, "b", answer("b1", { rival: "a1" }))
-  a.hear(1000, "b", answer("b1"))
+  a.hear(1000, "b", answer("b1", { asker: "a2", rival: "a1" }))
+  a.hear(1000, "b", answer("b1", { asker: "a2" }))
   assert.notProperty(yields(), "yields")
 })

@@ -30,13 +30,15 @@ const config = fc.constantFrom(
   configOf(["a", "b"], leasedTiming),
   configOf(members, { ...leasedTiming, leaseMillis: 5000 })
 )
+const run = fc.constant("1")
 const message: fc.Arbitrary<LeaseMessage> = fc.oneof(
   fc.record({
     _tag: fc.constant("Request"),
     kind,
     epoch,
     sentAtMillis: time,
-    config
+    config,
+    run
   }),
   fc.record({
     _tag: fc.constant("Answer"),
@@ -47,9 +49,11 @@ const message: fc.Arbitrary<LeaseMessage> = fc.oneof(
     promised: epoch,
     grant,
     seesQuorum: fc.boolean(),
-    willing: fc.boolean()
+    willing: fc.boolean(),
+    run,
+    asker: run
   }),
-  fc.record({ _tag: fc.constant("Release"), epoch, reserveFor: fc.option(anybody) })
+  fc.record({ _tag: fc.constant("Release"), epoch, reserveFor: fc.option(anybody), run })
 )
 type Undated = LeasedQuorumEvent extends infer Event
   ? Event extends unknown
@@ -87,7 +91,7 @@ const history = fc.array(
 )
 
 const fresh = (promised: number): LeasedQuorumState =>
-  startLeasedQuorum({ self: "a", members, timing: leasedTiming, promised, nowMillis: 0 })
+  startLeasedQuorum({ self: "a", run: "1", members, timing: leasedTiming, promised, nowMillis: 0 })
 
 const voteFor = ({ role }: LeasedQuorumState, { ageMillis, from }: Vote, nowMillis: number): Undated => {
   const bid = role._tag === "Candidate" ? role.bid : role._tag === "Holder" ? role.rebid : undefined
@@ -101,7 +105,9 @@ const voteFor = ({ role }: LeasedQuorumState, { ageMillis, from }: Vote, nowMill
     promised: epoch,
     grant: null,
     seesQuorum: true,
-    willing: true
+    willing: true,
+    run: "1",
+    asker: "1"
   } as const
   return { _tag: "Received", from, message }
 }

@@ -63,7 +63,9 @@ describe("why a leader leads", () => {
           promised: 3,
           grant: { holder: "stranger", epoch: 3, remainingMillis: 2000, established: true },
           seesQuorum: true,
-          willing: true
+          willing: true,
+          run: world.nodes.get(from).run,
+          asker: world.nodes.get("a").run
         }
       })
     }

@@ -62,7 +62,8 @@ const interpreter = () => {
         grant: null,
         seesQuorum: true,
         willing: true,
-        run
+        run,
+        asker: world.nodes.get(to)?.run ?? ""
       }
     } as const
     const message = messages[kind as keyof typeof messages]

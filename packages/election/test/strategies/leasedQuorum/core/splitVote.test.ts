@@ -17,7 +17,7 @@ const timing = {
 it.for([3, 5])("%i voters that restart together and poll in step elect the first after one split vote", (count) => {
   const members = ["a", "b", "c", "d", "e"].slice(0, count)
   const states = new Map(
-    members.map((self) => [self, startLeasedQuorum({ self, members, timing, promised: 7, nowMillis: 0 })])
+    members.map((self) => [self, startLeasedQuorum({ self, run: "1", members, timing, promised: 7, nowMillis: 0 })])
   )
   const leaders: Array<string> = []
   /** Every voter has the event before any message arrives. */
