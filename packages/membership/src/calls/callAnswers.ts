@@ -14,7 +14,7 @@ export interface CallAnswers {
   readonly answerByDefault: PeerCalls["Service"]["answer"]
 }
 
-/** The refusal of a call that has no handler. Keep the text: callers of earlier releases recognize the refusal by it. */
+/** The refusal of a call that has no handler. */
 export const nobodyAnswers = (name: string): string => `this node has no handler for ${name}`
 
 export const makeCallAnswers = (): CallAnswers => {

@@ -54,7 +54,7 @@ export const RiderPayloads = Schema.Record(Schema.String, Schema.Json).check(
   Schema.makeFilter((riders) => Object.keys(riders).every(isPayloadName) || "a rider has a bad name")
 )
 
-/** What a node with a long list says about its ring; see `core/heartbeatRing.ts`. Earlier releases ignore it. */
+/** What a node with a long list says about its ring; see `core/heartbeatRing.ts`. */
 const RingReport = Schema.Struct({
   list: Schema.Int,
   silent: Schema.Array(Schema.Int).check(Schema.isMaxLength(heartbeatPeersMax + 1)),

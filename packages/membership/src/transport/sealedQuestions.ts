@@ -91,7 +91,7 @@ export const makeAsk = (open: () => StreamEnd, acceptPlaintext: boolean) => {
     if (plainUntilMillis === 0)
       yield* Effect.logWarning("a peer cannot decrypt our heartbeats, so they are sent to it in plain text", {
         address,
-        // Keys that do not fit are named; an earlier release only says that it can't read this.
+        // A peer with other keys names them in its refusal.
         detail: asked.refusal?.reason === "unknown_sender" ? asked.refusal.detail : "it has no keys"
       })
     known.set(address, { plainUntilMillis: now + plainMillis })

@@ -9,20 +9,12 @@ import { askLeader, Election, type NoLeader } from "@coterie/election"
 import { monotonicMillis, PeerCall, PeerCalls, VersionedDocument } from "@coterie/membership"
 import { keepRunning } from "@coterie/membership/keepRunning"
 import { OptionInvalid } from "@coterie/membership/options"
-import { Clock, Duration, Effect, Layer, Random, Schedule, Schema, Stream, SubscriptionRef } from "effect"
+import { Clock, Duration, Effect, Layer, Random, Schedule, Schema, Stream, Struct, SubscriptionRef } from "effect"
 
 import { nothingDecided } from "./core/decided.ts"
-import { basicForm, newerForm } from "./core/publishedForms.ts"
+import { newerForm } from "./core/publishedForms.ts"
 import { decideAsLeader, type DecisionAnswer, type DecisionRequest, lastPauseOf, SentBatch } from "./decideAsLeader.ts"
-import {
-  Decided,
-  Decision,
-  type DecisionBatch,
-  DecisionRefused,
-  Decisions,
-  DecisionsUnavailable,
-  endPause
-} from "./Decisions.ts"
+import { Decided, Decision, type DecisionBatch, DecisionRefused, Decisions, DecisionsUnavailable } from "./Decisions.ts"
 import { readOverrides } from "./overridesText.ts"
 
 /** Keeps the operators' decisions in the leader's note. */
@@ -47,7 +39,7 @@ const Ages = Schema.Array(Schema.Struct({ version: Schema.Natural, ageMillis: Sc
 const decisionsCall = PeerCall.make({
   name: "decisions",
   request: Schema.Struct({ decision: Schema.NullOr(Wanted), forMillis: Schema.optionalKey(Schema.Finite) }),
-  reply: Schema.Struct({ ...Decided.fields, ages: Schema.optionalKey(Ages) }),
+  reply: Schema.Struct({ ...Decided.fields, ages: Ages }),
   error: Schema.Union([DecisionsUnavailable, DecisionRefused]),
   // Includes a write to the voters' disks.
   timeout: "3 seconds"
@@ -60,8 +52,8 @@ const make = Effect.fnUntraced(function* (versionMin: () => number) {
     const detail = "needs an election with fencing tokens, LeasedQuorumElection or LeaseElection"
     return yield* Effect.die(new OptionInvalid({ of: "LeaderDecisions", option: "Election", detail }))
   }
-  const copy = yield* makeCopy
-  const { changeIntent, decideHere } = yield* decideAsLeader(election, copy.adopt, versionMin)
+  const { adopt, changes } = yield* makeCopy
+  const { changeIntent, decideHere } = yield* decideAsLeader(election, adopt, versionMin)
   const calls = yield* PeerCalls
   yield* decisionsCall.serve(calls, decideHere, () =>
     Effect.fail(new DecisionRefused({ detail: `${self} does not know such a decision; is it of an older release?` }))
@@ -82,14 +74,13 @@ const make = Effect.fnUntraced(function* (versionMin: () => number) {
   // To read is to decide nothing, so there is nothing to refuse.
   const read = ask(null).pipe(
     Effect.catchTag("DecisionRefused", ({ detail }) => Effect.fail(new DecisionsUnavailable({ detail }))),
-    Effect.flatMap(decidedIn)
+    Effect.map(decidedIn)
   )
   // For work in the background, which waits as long as it takes.
   const answer = Effect.orDie(Effect.retry(askLeader(decisionsCall, route)({ decision: null }), backOff))
-  const changes = yield* withEndedPauses(copy.changes, Effect.flatMap(answer, decidedIn))
   return Decisions.of({
     read: Effect.withSpan(read, "LeaderDecisions.read"),
-    decide: Effect.fn("LeaderDecisions.decide")(ask, Effect.flatMap(decidedIn)),
+    decide: Effect.fn("LeaderDecisions.decide")(ask, Effect.map(decidedIn)),
     decideAll: Effect.fn("LeaderDecisions.decideAll")(sendBatch(askLeader(decisionsCall, route))),
     changes,
     changeIntent,
@@ -112,12 +103,12 @@ const sendBatch = (
         schedule: Schedule.upTo(Schedule.spaced("200 millis"), { duration: patience })
       }),
       Effect.mapError((error) =>
-        // A leader that compared versions has looked for the id. One of an earlier release refuses without looking.
+        // Only a leader that has compared versions has certainly looked for the id.
         error._tag === "DecisionRefused" && (!mayBeStored || error.currentVersion !== undefined)
           ? error
           : new DecisionsUnavailable({ detail: error.detail })
       ),
-      Effect.flatMap(decidedIn)
+      Effect.map(decidedIn)
     )
   })
 
@@ -134,36 +125,9 @@ const requestFor = Effect.fnUntraced(function* (
   return pause ? { decision, forMillis: pause.untilMillis - (yield* Clock.currentTimeMillis) } : { decision }
 })
 
-/** A leader of an earlier release leaves it to each node to end a pause, by its own clock. */
-const decidedIn = ({ ages, ...decided }: DecisionAnswer): Effect.Effect<Decided> =>
-  ages === undefined ? endPause(decided) : Effect.succeed(decided)
+const decidedIn = (answer: DecisionAnswer): Decided => Struct.omit(answer, ["ages"])
 
 const backOff = Schedule.min([Schedule.exponential("200 millis"), Schedule.spaced("1 minute")])
-
-/**
- * The changes, and the end of a pause under a leader of an earlier release, which publishes none. Our clock only says
- * when to begin to ask.
- */
-const withEndedPauses = Effect.fnUntraced(function* (changes: Stream.Stream<Decided>, read: Effect.Effect<Decided>) {
-  const known = yield* SubscriptionRef.make<Decided>(nothingDecided)
-  const follow = Effect.fnUntraced(function* (decided: Decided) {
-    yield* SubscriptionRef.set(known, decided)
-    if (decided.paused === null) return
-    yield* Effect.sleep(Math.max(0, decided.paused.untilMillis - (yield* Clock.currentTimeMillis)))
-    yield* Effect.repeat(read, {
-      schedule: Schedule.spaced("2 seconds"),
-      until: ({ paused, version }) => paused === null && version === decided.version
-    })
-    yield* SubscriptionRef.set(known, { ...decided, paused: null })
-  })
-  yield* changes.pipe(
-    Stream.switchMap((decided) => Stream.fromEffect(follow(decided))),
-    Stream.runDrain,
-    keepRunning("overrides"),
-    Effect.forkScoped
-  )
-  return Stream.changes(SubscriptionRef.changes(known))
-})
 
 /**
  * The record also holds what was decided before the start. Its times are of other clocks, so the leader is asked for
@@ -177,7 +141,7 @@ const decisionsSince = (
   Stream.unwrap(
     Effect.gen(function* () {
       yield* Stream.runHead(Stream.filter(changes, ({ version }) => version > 0))
-      const { ages = [], version: newest } = yield* answer
+      const { ages, version: newest } = yield* answer
       const uptimeMillis = (yield* monotonicMillis) - startedMillis
       const first = ages.find(({ ageMillis }) => ageMillis <= uptimeMillis)?.version ?? newest + 1
       return Stream.mapAccum(
@@ -193,20 +157,21 @@ const decisionsSince = (
 
 /** What this node knows to be decided; the leader's copy spreads to all nodes. */
 const makeCopy = Effect.gen(function* () {
-  const basic = yield* makeDocument("decisions")
-  // The servers of drains travel in a second document, so that earlier releases can still read the first.
   const full = yield* makeDocument("decisions-full")
+  // Only a leader of 1.8 publishes this one.
+  const basic = yield* makeDocument("decisions")
   const adopt = (text: string) =>
-    Effect.gen(function* () {
-      const decided = yield* readOverrides(text)
-      if (decided.drainedServers !== undefined) yield* full.publish(decided)
-      yield* basic.publish(basicForm(decided))
-    }).pipe(Effect.catch((error) => Effect.logWarning("what operators decided could not be told", error)))
-  const changes = Stream.merge(basic.changes, full.changes).pipe(
+    Effect.flatMap(readOverrides(text), full.publish).pipe(
+      Effect.catch((error) => Effect.logWarning("what operators decided could not be told", error))
+    )
+  const known = yield* SubscriptionRef.make<Decided>(nothingDecided)
+  yield* Stream.merge(basic.changes, full.changes).pipe(
     Stream.mapEffect(() => Effect.zipWith(basic.current, full.current, newerForm)),
-    Stream.changes
+    Stream.runForEach((decided) => SubscriptionRef.set(known, decided)),
+    keepRunning("overrides"),
+    Effect.forkScoped
   )
-  return { adopt, changes }
+  return { adopt, changes: Stream.changes(SubscriptionRef.changes(known)) }
 })
 
 const makeDocument = Effect.fnUntraced(function* (name: string) {

@@ -20,7 +20,7 @@ import {
   writeIntent
 } from "./overridesText.ts"
 
-/** A batch as it travels. It takes the place of a decision, so a leader of an earlier release refuses it whole. */
+/** A batch as it travels, in the place of a decision. */
 export const SentBatch = Schema.TaggedStruct("batch", {
   id: Schema.String.check(Schema.isMaxLength(32)),
   decisions: Schema.Array(Decision),
@@ -37,17 +37,14 @@ export const lastPauseOf = (wanted: Wanted | null) =>
 export interface DecisionRequest {
   /** Null reads the overrides without changing them. */
   readonly decision: Wanted | null
-  /** How long a pause lasts from now on. Earlier releases send none. */
+  /** How long a pause lasts from now on. */
   readonly forMillis?: number
 }
 
 /** What the leader answers. */
 export interface DecisionAnswer extends Decided {
-  /**
-   * The latest versions that this leader made, oldest first; of a batch, the first. Earlier releases send none, and
-   * don't end pauses.
-   */
-  readonly ages?: ReadonlyArray<{ readonly version: number; readonly ageMillis: number }>
+  /** The latest versions that this leader made, oldest first; of a batch, the first. */
+  readonly ages: ReadonlyArray<{ readonly version: number; readonly ageMillis: number }>
 }
 
 /**

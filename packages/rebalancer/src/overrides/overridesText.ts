@@ -39,7 +39,7 @@ export const readPauseLeft = Effect.fnUntraced(function* (text: string) {
   if (paused === null) return undefined
   const { untilMillis } = paused
   const noted = Option.getOrUndefined(decodePauseLeft(text))?.pauseLeft
-  // A pause set by an earlier release has only its wall-clock end.
+  // A pause that an earlier release has stored has only its wall-clock end.
   return noted?.untilMillis === untilMillis
     ? noted
     : { untilMillis, leftMillis: untilMillis - (yield* Clock.currentTimeMillis) }
@@ -69,7 +69,7 @@ export const writeOverrides = Effect.fnUntraced(function* (
   return next
 })
 
-/** Intents are top-level keys, which earlier releases keep without reading them. */
+/** Intents are top-level keys, which a leader keeps even if it does not know them. */
 const intentKey = (name: string) => `intent:${name}`
 
 const readDocument = (text: string): Effect.Effect<Readonly<Record<string, Schema.Json>>, DecisionsUnavailable> =>

@@ -18,7 +18,7 @@ it.effect("a node whose leader cannot answer asks for the ages of decisions abou
 
     const leader = yield* Layer.build(member("b"))
     const initial = { value: { ...nothingDecided, version: 1 }, version: 1 }
-    yield* Effect.provideContext(VersionedDocument.make({ name: "decisions", schema: Decided, initial }), leader)
+    yield* Effect.provideContext(VersionedDocument.make({ name: "decisions-full", schema: Decided, initial }), leader)
     let questions = 0
     yield* Context.get(leader, PeerCalls).answer("decisions", () =>
       Effect.sync(() => {

@@ -15,7 +15,7 @@ import {
   StoreNote,
   VotersNote
 } from "@coterie/election"
-import { HeartbeatMembership, PeerCall, PeerCalls, VersionedDocument } from "@coterie/membership"
+import { HeartbeatMembership, VersionedDocument } from "@coterie/membership"
 import { skippable } from "@coterie/membership/testing"
 import { makeMemoryNetwork } from "@coterie/membership/testing"
 import { withVirtualTime } from "@coterie/tools-engines"
@@ -36,8 +36,7 @@ import {
   Stream
 } from "effect"
 
-import { nothingDecided } from "../../src/overrides/core/decided.ts"
-import { Decision, DecisionRefused, Decisions, DecisionsUnavailable } from "../../src/overrides/Decisions.ts"
+import { Decisions } from "../../src/overrides/Decisions.ts"
 import { LeaderDecisions } from "../../src/overrides/LeaderDecisions.ts"
 import { decisionsContract } from "../../src/testing/index.ts"
 
@@ -137,29 +136,13 @@ for (const [place, made] of Object.entries(places)) {
   })
 }
 
-const Asked = { by: Schema.optionalKey(Schema.String), reason: Schema.optionalKey(Schema.String) }
-
-/** What the first release with overrides knows of their document, as far as drains go. */
-const EarlyDecided = Schema.Struct({
-  version: Schema.Natural,
-  drained: Schema.Array(Schema.String),
-  pins: Schema.Array(Schema.Json),
-  paused: Schema.Null,
-  record: Schema.Array(
-    Schema.Struct({
-      atMillis: Schema.Natural,
-      decision: Schema.TaggedStruct("drain", { node: Schema.String, ...Asked })
-    })
-  )
-})
-
 describe("decisions on the voters' disks", () => {
-  it.effect("reach a node of an early release in a form whose digest it accepts, and other nodes whole", () =>
+  it.effect("reach every node whole, in the document that 1.8 reads too", () =>
     Effect.gen(function* () {
       const { membershipOf, start } = yield* makeCluster
       const agents = [yield* start("a"), yield* start("b")]
-      const early = yield* VersionedDocument.make({
-        name: "decisions",
+      const document = yield* VersionedDocument.make({
+        name: "decisions-full",
         schema: Schema.Json,
         initial: { value: null, version: 0 }
       }).pipe(Effect.provideContext(yield* Layer.build(membershipOf("c"))))
@@ -167,14 +150,11 @@ describe("decisions on the voters' disks", () => {
       yield* decisions.decide({ _tag: "drain", node: "c", servers: ["s1"], by: "ann" })
       const decided = yield* decisions.decide({ _tag: "drainServers", node: "c", servers: ["s1", "s2"] })
 
-      const { value } = yield* Effect.repeat(early.current, {
+      const { value } = yield* Effect.repeat(document.current, {
         until: ({ version }) => version === decided.version,
         schedule: Schedule.spaced("10 millis")
       })
-      // That release takes the digest of what it has decoded and encoded again.
-      const known = yield* Schema.decodeUnknownEffect(EarlyDecided)(value)
-      assert.deepStrictEqual(yield* Schema.encodeEffect(EarlyDecided)(known), value)
-      assert.deepStrictEqual([known.drained, known.record.length], [["c"], 2])
+      assert.deepStrictEqual(value, decided)
       for (const agent of agents)
         yield* Stream.runHead(
           Stream.filter(agent.decisions.changes, ({ drainedServers }) => drainedServers?.[0]?.servers.length === 2)
@@ -267,42 +247,6 @@ describe("a batch", () => {
       const refused = yield* Effect.flip(service.decideAll({ decisions: many, expectedVersion: 0 }))
       assert.strictEqual(refused._tag, "DecisionRefused")
       assert.strictEqual((yield* service.read).version, 0)
-    }).pipe(quietly, withVirtualTime)
-  )
-
-  it.effect("is refused whole by a leader of an earlier release", () =>
-    Effect.gen(function* () {
-      const { membershipOf } = yield* makeCluster
-      const store = yield* Layer.build(LeaseStore.layerMemory)
-      const electionOf = (self: string) =>
-        LeaseElection.layer({ self }).pipe(
-          Layer.provide(Layer.succeedContext(store)),
-          Layer.provideMerge(membershipOf(self))
-        )
-      const early = yield* Layer.build(electionOf("a"))
-      yield* Effect.repeat(Context.get(early, Election).isLeader, {
-        until: Boolean,
-        schedule: Schedule.spaced("10 millis")
-      })
-      // The call as that release declares and serves it.
-      yield* PeerCall.make({
-        name: "decisions",
-        request: Schema.Struct({ decision: Schema.NullOr(Decision) }),
-        reply: Schema.Json,
-        error: Schema.Union([DecisionsUnavailable, DecisionRefused])
-      }).serve(
-        Context.get(early, PeerCalls),
-        ({ decision }) =>
-          decision === null ? Effect.succeed(nothingDecided) : Effect.die("a part of the batch arrived"),
-        () => Effect.fail(new DecisionRefused({ detail: "is it of an older release?" }))
-      )
-      const services = yield* Layer.build(
-        LeaderDecisions.layer.pipe(Layer.provide([LeaderNote.layerMemory, electionOf("b")]))
-      )
-      const service = Context.get(services, Decisions)
-      yield* service.read
-      const refused = yield* Effect.flip(service.decideAll({ decisions, expectedVersion: 0 }))
-      assert.deepStrictEqual([refused._tag, refused.detail], ["DecisionRefused", "is it of an older release?"])
     }).pipe(quietly, withVirtualTime)
   )
 })

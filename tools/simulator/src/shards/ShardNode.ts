@@ -52,8 +52,8 @@ export interface ShardNodeOptions {
   /** Where the lease is kept; undefined where the processes vote. */
   readonly database: Database | undefined
   readonly isRedis: boolean
-  /** Whether the process is of a release that knows no covers. */
-  readonly isCoverless: boolean
+  /** Whether the process acts like one with a shorter `ttl`: it reports that, and settles too soon. */
+  readonly isHasty: boolean
   readonly failOverMillis: number
   readonly timing: ShardTiming
   readonly shards: number
@@ -100,7 +100,7 @@ export class ShardNode implements Contender<ShardMessage> {
     this.#context = context
     this.#options = options
     this.run = `${context.id}${Math.floor(context.random.next() * 1e6)}`
-    const { broken, database, isCoverless, isRedis } = options
+    const { broken, database, isHasty, isRedis } = options
     const owner: ElectionOwner = {
       context: { ...context, send: (to, message) => context.send(to, { _tag: "Election", message }) },
       timing: options.election,
@@ -114,7 +114,7 @@ export class ShardNode implements Contender<ShardMessage> {
     this.#election =
       database === undefined
         ? electByVotes(owner, nowMillis)
-        : electAt(owner, nowMillis, { database, broken, isCoverless, isRedis })
+        : electAt(owner, nowMillis, { database, broken, isHasty, isRedis })
     this.host = startHost(
       {
         space: { name: "rooms", shards: options.shards },
@@ -281,8 +281,7 @@ export class ShardNode implements Contender<ShardMessage> {
     if (coordinator === undefined) return
     const token = this.#coordinatesUnder
     const origin = event._tag === "Renewed" ? event.from : this.#context.id
-    const understood = this.copies?.isOldRelease === true ? withoutCopies(event) : event
-    for (const effect of stepCoordinator(coordinator, understood, nowMillis)) {
+    for (const effect of stepCoordinator(coordinator, event, nowMillis)) {
       if (effect._tag === "Plan") {
         const plan = planShards(effect.snapshot, { maxMoves: Number.POSITIVE_INFINITY })
         this.#stepCoordinator({ _tag: "Planned", space: effect.space, plan }, nowMillis)
@@ -365,14 +364,4 @@ export class ShardNode implements Contender<ShardMessage> {
       case "Dropped":
     }
   }
-}
-
-/**
- * A coordinator of the last release drops the fields that it does not know. Without them the core does what it did
- * then.
- */
-const withoutCopies = (event: CoordinatorEvent): CoordinatorEvent => {
-  if (event._tag !== "Renewed") return event
-  const { copies: _copies, zone: _zone, ...renewal } = event.renewal
-  return { ...event, renewal }
 }

@@ -35,13 +35,10 @@ export interface ShardScenario {
   readonly isRedis?: boolean
   /** The option `storeOutage`. */
   readonly outageMillis?: number
-  /**
-   * Whether some processes are of the last release, which knows no `storeOutage`, and some of a release whose work
-   * fails.
-   */
-  readonly hasOtherReleases?: boolean
-  /** Whether some processes are of a release that has `storeOutage`, but knows no covers. */
-  readonly hasCoverless?: boolean
+  /** Whether some processes lack `storeOutage`, and the work of some others fails. */
+  readonly isMixed?: boolean
+  /** Whether some processes settle too soon, as with a shorter `ttl`. */
+  readonly hasHasty?: boolean
   /** Whether the world has a place for `staging`. */
   readonly hasStaging?: boolean
   /** What state the shards have; by default none. */

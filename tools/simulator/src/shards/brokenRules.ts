@@ -33,7 +33,7 @@ export const rules = {
   cover: "a process that has just heard the leader waits only one lease for a leader that the store has forgotten",
   coverEnds: "any other process waits for storeOutage, also one that has led before",
   settle: "a new leader leads without the store only after the covers of the term before have ended",
-  coverless: "nobody has a cover while a process of an earlier release follows",
+  coverless: "nobody has a cover while a process with another ttl follows",
   K1: "a read or an owner that needs a catch-up gets one that begins after it asked",
   K2: "a copy is as fresh as the beginning of its latest catch-up, not as its end",
   K5: "a new owner fences first and catches up after that"
@@ -87,11 +87,9 @@ export const misname = (
     ? { ...follow, request: { ...follow.request, follower: nodeOf(follow.request.follower) } }
     : follow
 
-/** The messages of a release that knows no covers. */
-export const withoutCovers = (effect: ContenderEffect): ContenderEffect => {
-  if (effect._tag === "Follow") {
-    const { ttlMillis: _, ...request } = effect.request
-    return { ...effect, request }
-  }
+/** The messages of a process that has half the `ttl`, and so gives no covers. */
+export const withShorterTtl = (effect: ContenderEffect): ContenderEffect => {
+  if (effect._tag === "Follow")
+    return { ...effect, request: { ...effect.request, ttlMillis: effect.request.ttlMillis / 2 } }
   return effect._tag === "Reply" ? { ...effect, reply: { ...effect.reply, covers: false } } : effect
 }

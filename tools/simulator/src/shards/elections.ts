@@ -19,7 +19,7 @@ import type { LeaseRequest } from "../election/leaseRecord.ts"
 import type { SimulatedTiming } from "../election/run.ts"
 import { type FailsafeMessage, StoreContender, type StoreMessage } from "../election/storeContender.ts"
 import type { NodeContext } from "../World.ts"
-import { type BrokenRule, forget, misname, withoutCovers } from "./brokenRules.ts"
+import { type BrokenRule, forget, misname, withShorterTtl } from "./brokenRules.ts"
 import type { Database } from "./Database.ts"
 
 /** What the processes of an election send each other. In failsafe mode it is a call, which `run` made. */
@@ -73,7 +73,7 @@ export const electByVotes = ({ changed, context, timing }: ElectionOwner, nowMil
 interface Meeting {
   readonly database: Database
   readonly isRedis: boolean
-  readonly isCoverless: boolean
+  readonly isHasty: boolean
   readonly broken: BrokenRule | undefined
 }
 
@@ -115,17 +115,16 @@ const connect = (
 /** `LeaseElection`. */
 export const electAt = (owner: ElectionOwner, nowMillis: number, meeting: Meeting): ShardElection => {
   const { changed, context, timing } = owner
-  const { broken, database, isCoverless } = meeting
+  const { broken, database, isHasty } = meeting
   const send = connect(owner, meeting, (now, answer) => contender.receive(now, "", answer))
   /** The run whose request is being answered. */
   let asker = ""
   const contender: StoreContender = new StoreContender({ ...context, send }, nowMillis, {
     timing,
     stopMillisMax: 50,
-    amend: (state, now) =>
-      isCoverless ? forget(forget(state, "cover", now), "settle", now) : forget(state, broken, now),
+    amend: (state, now) => (isHasty ? forget(forget(state, "cover", now), "settle", now) : forget(state, broken, now)),
     told: (told) => {
-      const effect = isCoverless ? withoutCovers(told) : told
+      const effect = isHasty ? withShorterTtl(told) : told
       const { _tag } = effect
       if (_tag === "Lost" || _tag === "StopLeading" || _tag === "Lead") changed(_tag === "Lead")
       else if (_tag === "Reply") context.send(nodeOf(asker), { run: asker, failsafe: effect })

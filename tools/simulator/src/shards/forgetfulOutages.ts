@@ -163,8 +163,8 @@ export const forgetfulOutages: ReadonlyArray<ShardScenario> = [
   scripted("store forgets a new coordinator", forgetSuccessor),
   atRedis(scripted("Redis forgets a new coordinator", forgetSuccessor)),
   {
-    ...atRedis(scripted("Redis forgets a new coordinator, in an upgrade", forgetSuccessor)),
-    hasCoverless: true
+    ...atRedis(scripted("Redis forgets a new coordinator, beside a shorter ttl", forgetSuccessor)),
+    hasHasty: true
   },
   { ...atRedis(scripted("chaos at Redis, with storeOutage", chaos)), isWild: true }
 ]

@@ -6,13 +6,13 @@ import { coordinatorOf, type ShardScenario, type Stage } from "./Stage.ts"
 /** Some outages outlast it. */
 const outageMillis = 20_000
 
-/** Processes of the last release and of a broken one take part. */
+/** Processes without `storeOutage`, and those of a broken release, take part. */
 export const outageChaos: ShardScenario = {
   name: "chaos with storeOutage",
   isWild: true,
   atStore: true,
   outageMillis,
-  hasOtherReleases: true,
+  isMixed: true,
   plan(stage) {
     const { world } = stage
     const { calmFromMillis, endMillis } = chaos(stage)

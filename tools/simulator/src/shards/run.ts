@@ -50,10 +50,10 @@ export const runShards = ({ broken, nodes, scenario, seed, trace }: ShardRun): S
     clockSkew: election.drift,
     start: (context, now) =>
       new ShardNode(context, now, {
-        ...releaseOf(world, scenario),
+        ...setupOf(world, scenario),
         failOverMillis,
         isRedis: scenario.isRedis === true,
-        isCoverless: scenario.hasCoverless === true && world.random.chance(0.4),
+        isHasty: scenario.hasHasty === true && world.random.chance(0.4),
         database: context.id === staging ? stagingDatabase : scenario.atStore === true ? database : undefined,
         timing: broken === "wait" ? { ...timing, waitMillis: timing.leaseMillis / 2 } : timing,
         shards,
@@ -98,7 +98,7 @@ const runUntilSettled = (
   const unsettled = (): string | undefined => {
     const unowned = watch.unowned()
     const nodes = world.seats.flatMap(({ node }) =>
-      node?.copies ? { copies: node.copies, coordinates: node.coordinates, isDraining: node.host.draining } : []
+      node?.copies ? { copies: node.copies, isDraining: node.host.draining } : []
     )
     return unowned.length > 0 ? `nobody owns ${unowned.join(", ")}` : unsettledCopies(data, nodes)
   }
@@ -113,12 +113,12 @@ const runUntilSettled = (
 }
 
 /** What a process that starts is made of. */
-const releaseOf = (
+const setupOf = (
   { random }: World<ShardMessage, ShardNode>,
-  { hasOtherReleases = false, outageMillis }: ShardScenario
+  { isMixed = false, outageMillis }: ShardScenario
 ): Pick<ShardNodeOptions, "election" | "work"> => {
   const present = { ...election, outageMillis }
-  if (!hasOtherReleases) return { election: present, work: undefined }
+  if (!isMixed) return { election: present, work: undefined }
   if (random.chance(0.25)) return { election, work: undefined }
   return { election: present, work: random.chance(0.2) ? "failing" : "running" }
 }

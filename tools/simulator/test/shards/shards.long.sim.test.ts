@@ -60,7 +60,7 @@ const shownBy: Partial<Record<BrokenRule, string>> = {
   cover: "Redis restarts, with storeOutage",
   coverEnds: "replaced coordinator wakes at an empty Redis",
   settle: "Redis forgets a new coordinator",
-  coverless: "Redis forgets a new coordinator, in an upgrade",
+  coverless: "Redis forgets a new coordinator, beside a shorter ttl",
   K1: "chaos with copies",
   K2: "chaos with copies",
   K5: "chaos with copies"

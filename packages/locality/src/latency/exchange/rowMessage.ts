@@ -40,7 +40,7 @@ const Attempt = Schema.Struct({
   to: Name,
   term: Schema.NullOr(Count),
   voluntary: Schema.Boolean,
-  /** Absent means false. Earlier releases never send it. */
+  /** Absent means false. */
   costly: Schema.optionalKey(Schema.Boolean),
   age: Millis
 })
@@ -51,7 +51,7 @@ const Part = Schema.Struct({
   links: Schema.Array(Link).check(Schema.isMaxLength(linksPerPart)),
   draining: Schema.Boolean,
   attempts: Schema.Array(Attempt).check(Schema.isMaxLength(attemptsMax)),
-  /** Absent means none. Earlier releases never send it. */
+  /** Absent means none. */
   wanted: Schema.optionalKey(Schema.Array(WantedLinkMessage).check(Schema.isMaxLength(wantedMax)))
 })
 /** One part of a report; the attempts and the wanted links are in the first. */

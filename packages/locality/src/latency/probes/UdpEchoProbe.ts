@@ -89,7 +89,6 @@ const make = Effect.fnUntraced(function* (options: UdpEchoProbeOptions) {
     const sender = `${source} ${datagram.address.port}`
     if (!isFresh(senders, sender, packet, yield* Clock.currentTimeMillis)) return yield* countEchoDropped("stale")
     if (!takeToken(rates, source, yield* monotonicMillis)) return yield* countEchoDropped("rate")
-    // The reply repeats the request's time, which askers of earlier releases compare with their own clock.
     yield* writer
       .write({ payload: seal({ ...packet, kind: "reply" }), address: datagram })
       .pipe(Effect.catch(() => countEchoDropped("unsent")))

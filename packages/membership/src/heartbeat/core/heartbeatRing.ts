@@ -124,7 +124,7 @@ export const beginRound = (ring: Ring, silenceOf: (peer: string) => number): Rin
 /** This node has news for everybody. */
 export const noteNews = (ring: Ring): Ring => ({ ...ring, newsUntilRound: ring.round + newsRounds })
 
-/** Takes a peer's beat or reply. Earlier releases and nodes with a short list send no report. */
+/** Takes a peer's beat or reply. Nodes with a short list send no report. */
 export const noteHeard = (
   ring: Ring,
   heard: { readonly from: string; readonly isReply?: boolean; readonly ring?: RingReport | undefined }

@@ -71,7 +71,7 @@ const change = (decided: Decided, decision: Decision): Decided => {
     case "drain": {
       const { node, servers } = decision
       if (drained.includes(node) && servers === undefined) return decided
-      // The undrain of an earlier release leaves the servers behind, so a new drain replaces them in any case.
+      // A stored note may still list servers of an ended drain, so a new drain replaces them in any case.
       return { ...withServers(decided, node, servers), drained: [...without(drained, node), node].toSorted() }
     }
     case "drainServers":

@@ -1,8 +1,8 @@
 /**
  * A message of a kind of shards, with the notes that its receiver needs to restore it exactly (`kinds/exactForm.ts`).
  *
- * Only kinds read notes. Every other receiver, and every earlier release, gets the value alone. A caller whose request
- * is `Annotated` gets its reply, its items and its handler's error as `Annotated` too.
+ * Only kinds read notes. Every other receiver gets the value alone. A caller whose request is `Annotated` gets its
+ * reply, its items and its handler's error as `Annotated` too.
  */
 import type { StandardSchemaV1 } from "effect/StandardSchema"
 

@@ -69,8 +69,7 @@ export const ownerLost: NoAnswer = {
 export const noChannels: NoAnswer = {
   _tag: "Retry",
   code: "unsupported",
-  detail:
-    "its owner takes no streams or connections: it runs an earlier release, Bun, Deno, or a transport without streams"
+  detail: "its owner takes no streams or connections: it runs on Bun, Deno, or a transport without streams"
 }
 
 /** The reply to an attempt that had not been sent when its shard got another owner. */

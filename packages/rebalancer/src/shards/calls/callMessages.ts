@@ -1,16 +1,11 @@
-/**
- * A call and its reply as JSON, for `PeerCalls`.
- *
- * Earlier releases know only JSON values, and three replies. A caller of this release adds `waitMillis`; an owner of
- * this release then replies with a frame, so values and outcomes between those two are the same as over a stream.
- */
+/** A call as JSON, for `PeerCalls`. Its reply is a frame, so values and outcomes are the same as over a stream. */
 import type { NodeId } from "@coterie/membership"
 import { Option, Schema } from "effect"
 
-import { type Attempt, type NoAnswer, notMine, type Reply } from "./Attempt.ts"
+import { type Attempt, type NoAnswer, type Reply } from "./Attempt.ts"
 import { readContext, writeContext } from "./callContext.ts"
 import { addFrame, type Batch, readFrame, writeBatch } from "./frames.ts"
-import { decodeThrown, decodeValue, describeThrown, encodeValue, hasNotes } from "./values.ts"
+import { decodeValue, hasNotes } from "./values.ts"
 
 const Request = Schema.Struct({
   name: Schema.String,
@@ -18,27 +13,19 @@ const Request = Schema.Struct({
   key: Schema.String,
   /** The question, if it is JSON. */
   question: Schema.optionalKey(Schema.Json),
-  /** Else its bytes, in base64. An earlier release misses `question`, and replies `NotMine`. */
+  /** Else its bytes, in base64. */
   encoded: Schema.optionalKey(Schema.String),
-  waitMillis: Schema.optionalKey(Schema.Finite),
-  /** The label and the span, which earlier releases ignore. */
+  waitMillis: Schema.Finite,
+  /** The label and the span. */
   context: Schema.optionalKey(Schema.Array(Schema.Json))
 })
 
-const Response = Schema.TaggedUnion({
-  Answered: { answer: Schema.Json },
-  NotMine: {},
-  Broken: { detail: Schema.String },
-  Frame: { base64: Schema.String }
-})
+const Response = Schema.TaggedStruct("Frame", { base64: Schema.String })
 type Response = typeof Response.Type
 
 const decodeRequest = Schema.decodeUnknownOption(Request)
 const decodeResponse = Schema.decodeUnknownSync(Response)
 const isJson = Schema.is(Schema.Json)
-
-/** How long the call of an earlier release waits for a handler: less than its default timeout, so that it asks again. */
-const earlierWaitMillis = 4000
 
 export const writeRequest = (attempt: Attempt): Schema.Json => {
   const { key, name, question, shard, waitMillis } = attempt
@@ -50,77 +37,30 @@ export const writeRequest = (attempt: Attempt): Schema.Json => {
 }
 
 /** The attempt in a message; undefined when it has none. */
-export const readRequest = (
-  from: NodeId,
-  payload: Schema.Json
-): { readonly attempt: Attempt; readonly readsFrames: boolean } | undefined => {
+export const readRequest = (from: NodeId, payload: Schema.Json): Attempt | undefined => {
   const request = Option.getOrUndefined(decodeRequest(payload))
   if (request === undefined) return undefined
   const { context = [], encoded, key, name, question = null, shard, waitMillis } = request
-  return {
-    attempt: {
-      name,
-      shard,
-      key,
-      from,
-      question: encoded === undefined ? JSON.stringify(question) : Buffer.from(encoded, "base64"),
-      waitMillis: waitMillis ?? earlierWaitMillis,
-      ...readContext(context, 0)
-    },
-    readsFrames: waitMillis !== undefined
-  }
+  const value = encoded === undefined ? JSON.stringify(question) : Buffer.from(encoded, "base64")
+  return { name, shard, key, from, question: value, waitMillis, ...readContext(context, 0) }
 }
 
-export const writeResponse = (reply: Reply, readsFrames: boolean): Response => {
-  if (!readsFrames) return earlierResponse(reply)
+export const writeResponse = (reply: Reply): Response => {
   const batch: Batch = { parts: [], bytesMax: 0 }
   addFrame(batch, { _tag: "Reply", id: 0, reply })
   return { _tag: "Frame", base64: writeBatch(batch).toString("base64") }
 }
 
-const earlierResponse = (reply: Reply): Response => {
-  switch (reply._tag) {
-    case "Answered": {
-      const answer = decodeValue(reply.value)
-      return isJson(answer)
-        ? { _tag: "Answered", answer }
-        : {
-            _tag: "Broken",
-            detail: "the handler ran, but a caller of an earlier release accepts only JSON responses"
-          }
-    }
-    case "Threw":
-      return { _tag: "Broken", detail: `the handler crashed: ${describeThrown(decodeThrown(reply.value))}` }
-    case "Unknown":
-      return { _tag: "Broken", detail: reply.detail }
-    case "NotRun":
-    case "Retry":
-      return { _tag: "NotMine" }
-  }
-}
-
 /** The reply in the message that answers an attempt. */
-export const readResponse = (payload: Schema.Json, { question }: Attempt): Reply => {
+export const readResponse = (payload: Schema.Json): Reply => {
   try {
-    return Response.match(decodeResponse(payload), {
-      Answered: ({ answer }): Reply => ({ _tag: "Answered", value: encodeValue(answer) }),
-      NotMine: () => (isJson(decodeValue(question)) ? notMine : onlyJson),
-      Broken: ({ detail }): Reply => ({ _tag: "Unknown", code: "ownerLost", detail }),
-      Frame: ({ base64 }) => {
-        const frame = readFrame(Buffer.from(base64, "base64"), 0)
-        return frame?._tag === "Reply" ? frame.reply : unreadable
-      }
-    })
+    const frame = readFrame(Buffer.from(decodeResponse(payload).base64, "base64"), 0)
+    return frame?._tag === "Reply" ? frame.reply : unreadable
   } catch {
     return unreadable
   }
 }
 
-const onlyJson: NoAnswer = {
-  _tag: "NotRun",
-  code: "invalidQuestion",
-  detail: "its owner runs an earlier release, which accepts only JSON requests"
-}
 const unreadable: NoAnswer = {
   _tag: "Unknown",
   code: "invalidAnswer",

@@ -5,8 +5,7 @@
  * value. The head is a JSON array that begins with the kind of message. Readers skip kinds that they don't know, and
  * further elements of a head.
  *
- * A call's label and span follow the eighth element of its head, which is null unless the call is a channel. Release
- * 1.7 fails on that null, so they are sent only to an owner whose `Hello` has a second element.
+ * A call's label and span follow the eighth element of its head, which is null unless the call is a channel.
  */
 import { Schema } from "effect"
 
@@ -23,8 +22,6 @@ export type Frame =
       readonly id: number
       readonly attempt: Attempt
       readonly kind?: ChannelKind | undefined
-      /** Whether to write the attempt's label and span. */
-      readonly withContext?: boolean
     }
   /** The owner has taken a call with a `kind`. Until the reply, both ends may send messages. */
   | { readonly _tag: "Opened"; readonly id: number }
@@ -34,8 +31,8 @@ export type Frame =
   | { readonly _tag: "Reply"; readonly id: number; readonly reply: Reply }
   /** The call did not run: this connection was opened under a key that its shards no longer use. */
   | { readonly _tag: "Reconnect"; readonly id: number }
-  /** The owner's first message. Earlier releases send none, and must get no call with a `kind`. */
-  | { readonly _tag: "Hello"; readonly readsContext: boolean }
+  /** The owner's first message. */
+  | { readonly _tag: "Hello" }
   /** The owner's last message: calls without a reply did not run. */
   | { readonly _tag: "Goodbye" }
   /** Sent every second by both ends. */
@@ -65,10 +62,11 @@ const headOf = (frame: Frame): ReadonlyArray<Schema.Json> => {
   if (frame._tag === "Call") {
     const { from, key, name, shard, waitMillis } = frame.attempt
     const head = ["Call", frame.id, name, shard, key, from, waitMillis]
-    const context = frame.withContext === true ? writeContext(frame.attempt) : []
+    const context = writeContext(frame.attempt)
     return frame.kind === undefined && context.length === 0 ? head : [...head, frame.kind ?? null, ...context]
   }
-  if (frame._tag === "Hello") return frame.readsContext ? [frame._tag, 1] : [frame._tag]
+  // A caller of 1.8 sends labels and spans only if `Hello` has a second element.
+  if (frame._tag === "Hello") return [frame._tag, 1]
   if (frame._tag === "Message") {
     const { id, message } = frame
     return message._tag === "Credit" ? [message._tag, id, message.bytes] : [message._tag, id]
@@ -141,7 +139,6 @@ const frameOf = (head: ReadonlyArray<unknown>, value: Encoded): Frame | undefine
     case "Reconnect":
       return { _tag: kind, id: number(id) }
     case "Hello":
-      return { _tag: kind, readsContext: head.length > 1 }
     case "Goodbye":
     case "Ping":
       return { _tag: kind }

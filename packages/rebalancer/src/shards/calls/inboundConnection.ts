@@ -96,7 +96,7 @@ export const serveConnection = (
       }
     }
   )
-  stream.send({ _tag: "Hello", readsContext: true })
+  stream.send({ _tag: "Hello" })
   return {
     sayGoodbye: () => {
       withdrawAll()

@@ -1,5 +1,5 @@
 /**
- * Calls as messages of `PeerCalls`: for processes of earlier releases, and for transports without streams.
+ * Calls as messages of `PeerCalls`, for transports without streams.
  *
  * SWIM works on 64 messages of one sender at a time, renewals of leases included. So only half as many calls are in
  * progress between two processes.
@@ -65,10 +65,9 @@ const openCalls = Effect.fnUntraced(function* (calls: PeerCalls["Service"]) {
 
 const respond = (send: Send, from: NodeId, payload: Schema.Json): Effect.Effect<Schema.Json> =>
   Effect.callback((resume) => {
-    const request = readRequest(from, payload)
-    if (request === undefined) return resume(Effect.succeed(writeResponse(notMine, false)))
-    const { attempt, readsFrames } = request
-    return Effect.sync(send(attempt, (reply) => resume(Effect.succeed(writeResponse(reply, readsFrames)))))
+    const attempt = readRequest(from, payload)
+    const onReply = (reply: Reply) => resume(Effect.succeed(writeResponse(reply)))
+    return attempt === undefined ? onReply(notMine) : Effect.sync(send(attempt, onReply))
   })
 
 const makeSender = Effect.fnUntraced(function* (calls: PeerCalls["Service"]) {
@@ -79,7 +78,7 @@ const makeSender = Effect.fnUntraced(function* (calls: PeerCalls["Service"]) {
 
   const ask = (owner: NodeId, attempt: Attempt, payload: Schema.Json): Effect.Effect<Reply> =>
     Effect.match(questionCall.call(calls, owner, payload, { timeout: timeoutOf(attempt) }), {
-      onSuccess: (response) => readResponse(response, attempt),
+      onSuccess: readResponse,
       onFailure: replyOf
     })
 
@@ -122,7 +121,7 @@ const writeWithinLimit = (attempt: Attempt): Schema.Json | undefined => {
 const tooLarge: NoAnswer = {
   _tag: "NotRun",
   code: "invalidQuestion",
-  detail: "the request exceeds 64 KiB, the limit for an owner of an earlier release or a transport without streams"
+  detail: "the request exceeds 64 KiB, the limit for a transport without streams"
 }
 
 /** Kinds of `CallFailed` after which no handler has run. */
@@ -130,7 +129,7 @@ const notTaken: ReadonlySet<string> = new Set(["no_address", "refused", "circuit
 
 const replyOf = ({ detail, kind, peer, reason }: CallFailed): NoAnswer => {
   if (kind === "bad_message") return { _tag: "NotRun", code: "invalidQuestion", detail }
-  // Earlier releases refuse as `internal` after the handler has run, when its answer is not JSON.
+  // Both can happen after the handler has run.
   if (kind === "too_large" || reason === "internal") return { _tag: "Unknown", code: "invalidAnswer", detail }
   return notTaken.has(kind)
     ? { _tag: "Retry", code: "unreachable", detail: `its owner ${peer} was not reached: ${detail}` }

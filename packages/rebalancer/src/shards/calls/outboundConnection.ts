@@ -3,7 +3,7 @@ import type { Duplex } from "node:stream"
 
 import type { Clock } from "effect"
 
-import { type Attempt, type NoAnswer, noChannels, ownerChanged, type Reply, type Send } from "./Attempt.ts"
+import { type Attempt, type NoAnswer, ownerChanged, type Reply, type Send } from "./Attempt.ts"
 import type { Peer } from "./Channel.ts"
 import { type FramedStream, makeFramedStream } from "./framedStream.ts"
 import type { Frame } from "./frames.ts"
@@ -45,10 +45,10 @@ interface Connection {
   cancelled: number
   stream: FramedStream | undefined
   /**
-   * The owner's first frame. Until it arrives, the owner's end may be in the handshake, where a stop closes it without
-   * a goodbye.
+   * Whether the owner's first frame has arrived. Until then, the owner's end may be in the handshake, where a stop
+   * closes it without a goodbye.
    */
-  greeting: Frame | undefined
+  isGreeted: boolean
   isRetired: boolean
 }
 
@@ -57,13 +57,6 @@ const slotsMax = 2 ** 22
 const cancelledMax = 2 ** 30
 
 const closed: NoAnswer = { _tag: "Retry", code: "unreachable", detail: "the owner closed the connection" }
-
-/** An owner of an earlier release sends no `Hello`, but refuses at once this call to shards that cannot exist. */
-const probe: Frame = {
-  _tag: "Call",
-  id: -1,
-  attempt: { name: "", shard: 0, key: "", from: "", question: "null", waitMillis: 0 }
-}
 
 /** A connection that is not open yet. It breaks when the owner has been silent for `silenceMillis`. */
 export const makeOutboundConnection = (timing: {
@@ -75,7 +68,7 @@ export const makeOutboundConnection = (timing: {
     sent: new Slab(),
     cancelled: 0,
     stream: undefined,
-    greeting: undefined,
+    isGreeted: false,
     isRetired: false
   }
   const { sent, waiting } = connection
@@ -108,7 +101,6 @@ export const makeOutboundConnection = (timing: {
           replyToSent(connection, { _tag: "Unknown", code: "ownerLost", detail })
         }
       })
-      connection.stream.send(probe)
       endWhenDone(connection)
     },
     retire: (reply) => retire(connection, reply),
@@ -116,15 +108,12 @@ export const makeOutboundConnection = (timing: {
   }
 }
 
-const canWrite = ({ greeting, stream }: Connection): boolean => greeting !== undefined && stream?.isBackedUp() === false
+const canWrite = ({ isGreeted, stream }: Connection): boolean => isGreeted && stream?.isBackedUp() === false
 
-const write = ({ cancelled, greeting, sent, stream }: Connection, open: Open): void => {
+const write = ({ cancelled, sent, stream }: Connection, open: Open): void => {
   const { attempt } = open
-  const kind = attempt.channel?.kind
-  const hello = greeting?._tag === "Hello" ? greeting : undefined
-  if (kind !== undefined && hello === undefined) return open.onReply(noChannels)
   open.id = cancelled * slotsMax + sent.add(open)
-  stream?.send({ _tag: "Call", id: open.id, attempt, kind, withContext: hello?.readsContext === true })
+  stream?.send({ _tag: "Call", id: open.id, attempt, kind: attempt.channel?.kind })
 }
 
 const findSent = ({ sent }: Connection, id: number): Open | undefined => {
@@ -147,8 +136,8 @@ const writeWaiting = (connection: Connection): void => {
 }
 
 const receive = (connection: Connection, frame: Frame): void => {
-  if (connection.greeting === undefined) {
-    connection.greeting = frame
+  if (!connection.isGreeted) {
+    connection.isGreeted = true
     writeWaiting(connection)
   }
   if (frame._tag === "Reply") return reply(connection, frame.id, frame.reply)

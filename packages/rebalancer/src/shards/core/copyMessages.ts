@@ -1,6 +1,6 @@
 /**
  * What hosts and the coordinator say about copies of shards' state. These are optional fields of renewals and their
- * responses, which earlier releases drop.
+ * responses.
  *
  * Both sides send their whole list each time, as one letter per shard. So a lost, late or duplicated message needs no
  * repair.

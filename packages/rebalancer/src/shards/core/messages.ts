@@ -87,7 +87,7 @@ export interface CallCounts {
 export interface HostReport {
   /** Undefined where shards are placed by count. */
   readonly usage?: HostUsage
-  /** Those of the last minute. Undefined when there were none, and in earlier releases. */
+  /** Those of the last minute. Undefined when there were none. */
   readonly recentCalls?: CallCounts
   readonly failingCount: number
   /** The first few of the failing shards. */
@@ -114,11 +114,8 @@ export interface Renewal {
   readonly sentAtMillis: number
   /** The highest term that the host has heard of; it obeys no lower one from here on. 0 for none. */
   readonly term: number
-  /**
-   * The coordinator that gave out this term, by its `by`; empty when it had none. Undefined from hosts of earlier
-   * releases.
-   */
-  readonly termBy?: string
+  /** The coordinator that gave out this term, by its `by`; empty when it had none. */
+  readonly termBy: string
   /** Undefined until a coordinator of this term answered. */
   readonly heard?: HeardAnswer
   /**
@@ -142,10 +139,9 @@ export interface Renewal {
   readonly report?: HostReport
   /** The failure domain of this process. */
   readonly zone?: string
-  /** Undefined where shards have no state, and from hosts of earlier releases. */
+  /** Undefined where shards have no state. */
   readonly copies?: HostCopies
-  /** Undefined from hosts of earlier releases. */
-  readonly work?: HostWork
+  readonly work: HostWork
   /** How long this run has lasted. A host that does not say counts as old in a rollout. */
   readonly uptimeMillis?: number
   /** What is left of the `rolloutMillis` that it was told last. */
@@ -209,7 +205,7 @@ export interface Leases {
   readonly listing?: Listing
   /**
    * From a new coordinator: the shards that the host has not reported yet go to no other host for this long, counted
-   * like `leaseMillis`. Undefined from coordinators of earlier releases.
+   * like `leaseMillis`.
    */
   readonly graceMillis?: number
   readonly table: TableChanges
@@ -217,16 +213,13 @@ export interface Leases {
   readonly hasOthers: boolean
   /** Whether every shard has an owner and none is to move: a rolling restart may go on. */
   readonly isSettled: boolean
-  /** `isSettled`, and this host's work has started. Undefined from coordinators of earlier releases. */
-  readonly isReady?: boolean
+  /** `isSettled`, and this host's work has started. */
+  readonly isReady: boolean
   /** To the new hosts of a rollout: how long it lasts if no other host starts or stops. */
   readonly rolloutMillis?: number
   /** Whether there is more to tell than fits: the host renews again at once. */
   readonly more: boolean
-  /**
-   * Which copies to keep: one letter of `copyRole` per shard. Undefined for a host without copies, and from
-   * coordinators of earlier releases.
-   */
+  /** Which copies to keep: one letter of `copyRole` per shard. Undefined for a host without copies. */
   readonly roles?: string
 }
 

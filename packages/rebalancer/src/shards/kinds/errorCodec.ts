@@ -2,8 +2,8 @@
  * How a kind tells its declared errors from defects and from the failures of a handler's own calls.
  *
  * Their shapes cannot tell: a `TypeError` fits an error that has only a `message`. So the owner decides, and says so in
- * the error's notes. They are `false` for anything undeclared, and the encoded error otherwise. An owner of release
- * 1.7, or one without a kind, sends no notes. Only its errors are recognised by their shape.
+ * the error's notes. They are `false` for anything undeclared, and the encoded error otherwise. An owner without a kind
+ * sends no notes. Only its errors are recognised by their shape.
  */
 import { Cause, Predicate, Result, Schema, SchemaAST } from "effect"
 
@@ -46,21 +46,13 @@ export const errorCodec = (schema: Schema.Codec<unknown, unknown> = Schema.Never
   const codec = messageCodec(schema)
   const decode = (sent: unknown) => Result.try(() => codec.decode(sent))
   const isDeclared = declaredBy(schema)
-  const fits = (thrown: unknown) => Result.isSuccess(decode(thrown))
-
-  /** A caller of 1.7 goes by the shape, so a defect that fits is wrapped, if the wrapped one does not. */
-  const disguise = (defect: unknown): unknown => {
-    if (!fits(defect)) return defect
-    const wrapped = new Error(describeThrown(defect), { cause: defect })
-    return fits(wrapped) ? defect : wrapped
-  }
 
   return {
     encode: (cause) => {
       // A defect counts also if it came after an error, as that of a finalizer does.
       const defect = Cause.findDefect(cause)
       const thrown = Result.getOrElse(defect, () => Cause.squash(cause))
-      if (Result.isSuccess(defect) || !Cause.hasFails(cause)) return new Undeclared(disguise(thrown), true)
+      if (Result.isSuccess(defect) || !Cause.hasFails(cause)) return new Undeclared(thrown, true)
       if (!isDeclared(thrown)) return new Undeclared(thrown, !isPassedOn(thrown))
       try {
         const sent = codec.encode(thrown)

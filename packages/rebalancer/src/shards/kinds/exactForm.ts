@@ -1,9 +1,9 @@
 /**
  * How an encoded message travels when it contains something that a copy would not keep, such as a `DateTime`.
  *
- * Release 1.7 and processes without a schema expect the schema's JSON form of such a message. But that form loses
- * information: `undefined` becomes `null`, and a `Date` looks like a string. So the JSON form travels with notes, from
- * which a kind restores the encoded message. For `{ at: DateTime, nickname: undefined }` these are:
+ * Processes without a schema expect the schema's JSON form of such a message. But that form loses information:
+ * `undefined` becomes `null`, and a `Date` looks like a string. So the JSON form travels with notes, from which a kind
+ * restores the encoded message. For `{ at: DateTime, nickname: undefined }` these are:
  *
  *     value       { at: "2027-01-04T12:00:00.000Z", nickname: null }
  *     changes     { nickname: [undefined] }

@@ -52,7 +52,7 @@ export const messageCodec = (type: MessageType<unknown> | undefined): MessageCod
       if (sent.notes !== undefined) return Result.getOrThrow(decode(restore(sent, encodedAst)))
       const decoded = decode(sent.value)
       if (Result.isSuccess(decoded)) return decoded.success
-      // From release 1.7, or from a process without a schema.
+      // From a process without a schema.
       return Result.getOrThrowWith(decodeJson(sent.value), () => decoded.failure)
     }
   }

@@ -51,7 +51,7 @@ const RenewalMessage = Schema.Struct({
   run,
   sentAtMillis: Schema.Finite,
   term: count,
-  termBy: Schema.optionalKey(Schema.String.check(Schema.isMaxLength(64))),
+  termBy: Schema.String.check(Schema.isMaxLength(64)),
   heard: Schema.optionalKey(Schema.Struct({ sentAtMillis: Schema.Finite, version: count })),
   owned: integers,
   letGo: integers,
@@ -72,7 +72,7 @@ const RenewalMessage = Schema.Struct({
       roles: Schema.String
     })
   ),
-  work: Schema.optionalKey(Schema.Struct({ starting: count, running: count, failing: integers })),
+  work: Schema.Struct({ starting: count, running: count, failing: integers }),
   uptimeMillis: Schema.optionalKey(Schema.Finite),
   rolloutMillis: Schema.optionalKey(Schema.Finite)
 })
@@ -103,7 +103,7 @@ const AnswerMessage = Schema.NullOr(
       }),
       hasOthers: Schema.Boolean,
       isSettled: Schema.Boolean,
-      isReady: Schema.optionalKey(Schema.Boolean),
+      isReady: Schema.Boolean,
       rolloutMillis: Schema.optionalKey(Schema.Finite),
       more: Schema.Boolean,
       roles: Schema.optionalKey(Schema.String)

@@ -144,7 +144,7 @@ const connect = Effect.fnUntraced(function* (
     addressOf,
     leaseMillis
   })
-  // A coordinator of an earlier release names only the owner.
+  // The table lists only the copies that are known to be loaded, so it may lack the owner.
   const copiesOf = (shard: number) => {
     const readers = host.state.owners.readers?.get(shard) ?? []
     const owner = ownerOfShard(shard)?.owner

@@ -93,7 +93,7 @@ const stayWith = Effect.fnUntraced(function* (holder: string, { lease, name, sec
 const sameName = "another process uses this process's name, so this one gets no shards. Give each process its own self"
 
 const cannotJoin =
-  "this process gets no shards, because it cannot join their coordinator. Its address must be reachable over UDP and TCP, and a cluster with sealed: true needs this release in all processes"
+  "this process gets no shards, because it cannot join their coordinator. Its address must be reachable over UDP and TCP"
 
 const firstLeader = (changes: Stream.Stream<Leadership>) =>
   changes.pipe(

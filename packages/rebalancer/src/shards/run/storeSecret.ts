@@ -74,14 +74,14 @@ export const agree = Effect.fnUntraced(function* <Text extends string>(
   }
 })
 
-/** Coordinators count themselves in a note. Those of earlier releases write their name there, later ones a number. */
+/** Coordinators count themselves in a note. A name in place of the number shows a cluster that began without encryption. */
 const wasLedByEarlierRelease = ({ notes }: LeaseStore["Service"], name: string) =>
   Effect.map(notes?.read(name, "leaders") ?? Effect.undefined, (note) => note?.text.includes("@") === true)
 
 const report = (name: string, sealing: Sealing, wanted: boolean | undefined): Effect.Effect<void> => {
   if (sealing === "unsealed")
     return Effect.logWarning(
-      "these shards accept unauthenticated traffic: any process that reaches their port can call and own them. Once no process of an earlier release is left, set sealed: true",
+      "these shards accept unauthenticated traffic: any process that reaches their port can call and own them. To stop that, set sealed: true",
       { name }
     )
   return wanted === false

@@ -23,10 +23,7 @@ interface Forwarded {
   readonly isUpgrade: boolean
 }
 
-/**
- * The owner closes when its handler is done. A handler that never ends a complete response, and an earlier release, are
- * told to after this time.
- */
+/** The owner closes when its handler is done. A handler that never ends a complete response is told to after this time. */
 const lingerMillis = 1000
 
 /** A process that is stopping waits for the response to a repeated request, and this long for its body. */

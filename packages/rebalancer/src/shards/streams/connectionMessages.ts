@@ -3,7 +3,7 @@
  * is connected to.
  */
 
-/** What the front tells the owner. An earlier release copies every field onto the owner's socket. */
+/** What the front tells the owner. */
 export interface ConnectionQuestion {
   /** The addresses are those of the client's own socket. */
   readonly localAddress?: string | undefined
@@ -13,12 +13,12 @@ export interface ConnectionQuestion {
   readonly remoteFamily?: string | undefined
   readonly remotePort?: number | undefined
   readonly encrypted?: unknown
-  /** Whether the front would send the request again after `unanswered`. Earlier releases leave it out. */
+  /** Whether the front would send the request again after `unanswered`. */
   readonly isRepeatable?: boolean
 }
 
 /**
- * How the owner's socket closed. Earlier releases always answer null, and ignore the answer.
+ * How the owner's socket closed.
  *
  * - null: all that was written has been sent.
  * - `cut`: it was destroyed with bytes unsent.

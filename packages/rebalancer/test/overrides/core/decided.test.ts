@@ -18,7 +18,7 @@ describe("the servers of a drain", () => {
     assert.deepInclude(decided, { version: 2, drained: [], drainedServers: [] })
   })
 
-  it("do not count for the next drain when an earlier release left them behind", () => {
+  it("do not count for the next drain when a stored note still lists them", () => {
     const left = { ...after(drain), drained: [] }
     assert.deepStrictEqual(decide(left, { _tag: "drain", node: "n1" }, 0).drainedServers, [])
   })

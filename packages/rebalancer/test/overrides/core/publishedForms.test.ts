@@ -1,9 +1,12 @@
 import { assert, it } from "@effect/vitest"
+import { Struct } from "effect"
 
 import { decide, nothingDecided } from "../../../src/overrides/core/decided.ts"
-import { basicForm, newerForm } from "../../../src/overrides/core/publishedForms.ts"
+import { newerForm } from "../../../src/overrides/core/publishedForms.ts"
 
-it("a drain keeps its servers while a leader of an earlier release publishes only the basic form", () => {
+const basicForm = (decided) => Struct.omit(decided, ["drainedServers"])
+
+it("a drain keeps its servers while only the basic form of a leader of 1.8 has arrived", () => {
   const full = decide(nothingDecided, { _tag: "drain", node: "a", servers: ["s1"] }, 0)
   assert.strictEqual(newerForm(basicForm(full), full), full)
   const paused = basicForm(decide(full, { _tag: "pause", untilMillis: 9 }, 1))

@@ -104,29 +104,6 @@ it("a port whose shards have stopped still accepts connections, and says goodbye
   expect(frames.at(-1)).toEqual({ _tag: "Goodbye" })
 })
 
-it("an owner of an earlier release gets calls, and no stream", async () => {
-  const [near, far] = duplexPair()
-  const asked: Array<string> = []
-  // As `serveConnection` was: it sends no Hello, and would take a stream for a call.
-  const owner = makeFramedStream(far, timing, {
-    onFrame: (frame) => {
-      if (frame._tag !== "Call") return
-      asked.push(frame.attempt.key)
-      owner.send({ _tag: "Reply", id: frame.id, reply: notMine })
-    },
-    onDrain() {},
-    onClose() {}
-  })
-  const outbound = makeOutboundConnection(timing)
-  outbound.open(near)
-  onTestFinished(() => [owner, outbound].forEach((end) => end.destroy()))
-  const send = (changes: Partial<Attempt>) =>
-    new Promise((resolve) => outbound.send({ ...attempt, ...changes }, resolve))
-  expect(await send({ key: "stream", channel: { kind: "stream" } })).toMatchObject({ code: "unsupported" })
-  expect(await send({ key: "call" })).toEqual(notMine)
-  expect(asked).not.toContain("stream")
-})
-
 it("the late answer to a cancelled call is not taken for that of the next", async () => {
   const replies: Array<(reply: Reply) => void> = []
   const { call, outbound } = connect((_, onReply) => (replies.push(onReply), () => false))
@@ -178,14 +155,10 @@ it("a call brings its label and its span to the owner", async () => {
   expect(deliver.mock.calls[0][0]).toMatchObject(context)
 })
 
-it("an owner of release 1.7, which fails on an eighth element of a call's head, gets none", async () => {
+it("an owner greets as a caller of 1.8 expects", async () => {
   const [near, far] = duplexPair()
-  const outbound = makeOutboundConnection(timing)
-  outbound.open(near)
-  onTestFinished(outbound.destroy)
-  outbound.send({ ...attempt, ...context }, () => undefined)
-  far.write(writeBatch({ parts: ['["Hello"]', ""], bytesMax: 100 }))
+  onTestFinished(serveConnection(far, { clock, deliver: vi.fn<Send>(), admits: () => true, onClose() {} }).destroy)
   let received = ""
-  far.on("data", (chunk) => (received += chunk))
-  await vi.waitFor(() => expect(received).toContain('["Call",0,"rooms",1,"é","a",5]'), 60_000)
+  near.on("data", (chunk) => (received += chunk))
+  await vi.waitFor(() => expect(received).toContain('["Hello",1]'), 60_000)
 })

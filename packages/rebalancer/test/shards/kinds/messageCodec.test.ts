@@ -101,7 +101,7 @@ describe("a message of a kind", () => {
   it("arrives so over a transport without streams", () => {
     const codec = messageCodec(Update)
     const sent = { name: "echo", shard: 0, key: "key", question: encodeValue(codec.encode(update)), waitMillis: 0 }
-    const { attempt } = readRequest("a", JSON.parse(JSON.stringify(writeRequest(sent))))
+    const attempt = readRequest("a", JSON.parse(JSON.stringify(writeRequest(sent))))
     assert.deepStrictEqual(contentsOf(codec.decode(decodeAnnotated(attempt.question))), contentsOf(update))
   })
 
@@ -178,8 +178,8 @@ describe("a message of a kind", () => {
   )
 })
 
-/** What a kind of release 1.7 sends, and what it makes of the bytes that it gets. */
-const release17 = (schema) => {
+/** What a process sends that uses the schema without a kind, and what it makes of the bytes that it gets. */
+const withoutKind = (schema) => {
   const json = Schema.toCodecJson(schema)
   return {
     write: (value) => {
@@ -193,16 +193,16 @@ const release17 = (schema) => {
   }
 }
 
-describe("beside release 1.7 and processes without a kind", () => {
-  it("each end gets what 1.7 gets from 1.7", () =>
+describe("beside processes without a kind", () => {
+  it("each end gets what two such processes get from each other", () =>
     fc.assert(
       fc.property(schemaAndValue, ({ schema, value }) => {
-        const old = release17(schema)
+        const plain = withoutKind(schema)
         const codec = messageCodec(schema)
-        const today = Result.try(() => contentsOf(old.read(old.write(value))))
+        const today = Result.try(() => contentsOf(plain.read(plain.write(value))))
         fc.pre(Result.isSuccess(today))
-        assert.deepStrictEqual(contentsOf(old.read(encodeValue(codec.encode(value)))), today.success)
-        assert.deepStrictEqual(contentsOf(codec.decode(decodeAnnotated(old.write(value)))), today.success)
+        assert.deepStrictEqual(contentsOf(plain.read(encodeValue(codec.encode(value)))), today.success)
+        assert.deepStrictEqual(contentsOf(codec.decode(decodeAnnotated(plain.write(value)))), today.success)
       }),
       { numRuns: 500 }
     ))

@@ -54,10 +54,13 @@ const slowMillis = 3000
 
 const stalenesses = [0, 300, 1000, 2500, Number.POSITIVE_INFINITY]
 
-/** The copies of one process. One of the last release loads a shard when it gets it, and tells the coordinator nothing. */
+/**
+ * The copies of one process. One without the option `state` loads a shard when it gets it, and tells the coordinator
+ * nothing.
+ */
 export class NodeCopies {
   readonly state: CopiesState
-  readonly isOldRelease: boolean
+  readonly isStateless: boolean
   readonly id: string
   readonly #data: StateWorld
   readonly #owner: CopiesOwner
@@ -70,7 +73,7 @@ export class NodeCopies {
     this.#data = data
     this.#owner = owner
     this.id = owner.id
-    this.isOldRelease = data.random.chance(data.setup.oldChance)
+    this.isStateless = data.random.chance(data.setup.statelessChance)
     this.state = startCopies({
       ...owner.timing,
       shards: data.shards,
@@ -81,7 +84,7 @@ export class NodeCopies {
 
   start(nowMillis: number): void {
     this.#announce(nowMillis)
-    if (!this.isOldRelease) this.#keepReading()
+    if (!this.isStateless) this.#keepReading()
   }
 
   assign(roles: string | undefined, nowMillis: number): void {
@@ -106,7 +109,7 @@ export class NodeCopies {
 
   #announce(nowMillis: number): void {
     const { standbys, warmUpMillis } = this.#data.setup
-    if (!this.isOldRelease)
+    if (!this.isStateless)
       this.#owner.announce(
         { standbys, warmUpMillis, states: writeStates(this.state), roles: this.state.roles },
         nowMillis

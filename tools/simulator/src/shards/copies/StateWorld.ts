@@ -11,8 +11,8 @@ export interface StateSetup {
   readonly zones: number
   readonly openMillis: number
   readonly warmUpMillis: number
-  /** The chance that a process starts with the last release, which knows no copies. */
-  readonly oldChance: number
+  /** The chance that a process starts without the option `state`, and so keeps no copies. */
+  readonly statelessChance: number
 }
 
 /** One write. Its value is the value before it plus 1, unless an update was lost. */
@@ -35,7 +35,7 @@ export interface StateWorldOptions {
   readonly say: (line: string) => void
 }
 
-const noState: StateSetup = { standbys: 0, zones: 0, openMillis: 0, warmUpMillis: 0, oldChance: 0 }
+const noState: StateSetup = { standbys: 0, zones: 0, openMillis: 0, warmUpMillis: 0, statelessChance: 0 }
 
 /** What has happened to copies. */
 export interface CopyCounts {

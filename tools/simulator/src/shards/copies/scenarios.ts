@@ -7,7 +7,7 @@ import { restartInTurn, stop } from "../restarts.ts"
 import { coordinatorOf, type ShardScenario, type Stage } from "../Stage.ts"
 import type { CopyCounts, StateSetup } from "./StateWorld.ts"
 
-const usual: StateSetup = { standbys: 1, zones: 0, openMillis: 7000, warmUpMillis: 30_000, oldChance: 0 }
+const usual: StateSetup = { standbys: 1, zones: 0, openMillis: 7000, warmUpMillis: 30_000, statelessChance: 0 }
 
 /** When every copy has long been loaded after the start. */
 const settledMillis = 70_000
@@ -75,7 +75,7 @@ const expectReady = (stage: Stage, id: string, withinMillis: number): void => {
 
 const drain = ({ world }: Stage, id: string): void => world.tell(id, (node, now) => node.drain(now, true))
 
-/** Random faults to processes and to the users' code, with processes of the last release in half of the runs. */
+/** Random faults to processes and to the users' code, with processes that keep no copies in half of the runs. */
 const chaosWithCopies = (name: string, atStore: boolean): ShardScenario => ({
   name,
   isWild: true,
@@ -85,7 +85,7 @@ const chaosWithCopies = (name: string, atStore: boolean): ShardScenario => ({
     zones: random.pick([0, 2, 3]),
     openMillis: random.pick([50, 1000, 4000]),
     warmUpMillis: 15_000,
-    oldChance: random.pick([0, 0.3])
+    statelessChance: random.pick([0, 0.3])
   }),
   plan(stage) {
     const { calmFromMillis, endMillis } = chaos(stage)

@@ -8,7 +8,6 @@ import type { StateWorld } from "./StateWorld.ts"
 /** A running process. */
 export interface CopyHolder {
   readonly copies: NodeCopies
-  readonly coordinates: boolean
   readonly isDraining: boolean
 }
 
@@ -19,8 +18,6 @@ const quietMillis = 5000
 export const unsettledCopies = (data: StateWorld, nodes: ReadonlyArray<CopyHolder>): string | undefined => {
   if (nodes.length === 0) return undefined
   if (data.now - data.changedAtMillis < quietMillis) return "copies still move"
-  // A coordinator of the last release places no standbys.
-  if (nodes.some(({ coordinates, copies }) => coordinates && copies.isOldRelease)) return undefined
   for (let shard = 0; shard < data.shards; shard++) {
     const problem = problemOf(data, nodes, shard)
     if (problem !== undefined) return `shard ${shard} ${problem}`
@@ -33,7 +30,7 @@ const problemOf = (data: StateWorld, nodes: ReadonlyArray<CopyHolder>, shard: nu
   const owner = holders.find(({ state }) => state.owned.has(shard))
   const cold = holders.find(({ state }) => state.copies.get(shard)?.isWarm !== true)
   if (cold !== undefined) return `is not warm at ${cold.id}`
-  const able = nodes.filter(({ copies, isDraining }) => copies !== owner && !copies.isOldRelease && !isDraining)
+  const able = nodes.filter(({ copies, isDraining }) => copies !== owner && !copies.isStateless && !isDraining)
   const wanted = 1 + Math.min(data.setup.standbys, able.length)
   // A draining process keeps its copy while no other can take its place.
   const spares = able.length < data.setup.standbys ? nodes.filter(({ isDraining }) => isDraining).length : 0
@@ -42,7 +39,7 @@ const problemOf = (data: StateWorld, nodes: ReadonlyArray<CopyHolder>, shard: nu
   const zonesOf = (all: ReadonlyArray<NodeCopies | undefined>) =>
     new Set(all.map((one) => one && data.zoneOf(one.id))).size
   const zonesWanted = Math.min(wanted, zonesOf([owner, ...able.map(({ copies }) => copies)]))
-  return owner?.isOldRelease === false && zonesOf(holders) < zonesWanted
+  return owner?.isStateless === false && zonesOf(holders) < zonesWanted
     ? `is in fewer than ${zonesWanted} zones`
     : undefined
 }

@@ -61,8 +61,7 @@ export const answerRenewal = (turn: CoordinatorTurn, from: string, renewal: Rene
 }
 
 const obeysAnother = ({ id, term }: CoordinatorState, renewal: Renewal): boolean =>
-  renewal.term > term ||
-  (renewal.term === term && id !== undefined && renewal.termBy !== undefined && renewal.termBy !== id)
+  renewal.term > term || (renewal.term === term && id !== undefined && renewal.termBy !== id)
 
 /**
  * Until the number of shards is established, a host that an earlier coordinator served overrules a new host that names

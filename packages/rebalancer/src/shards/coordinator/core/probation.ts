@@ -21,21 +21,16 @@ const arrivalMillis = 60_000
 /** The pause before a trial. It doubles with each trial at that host. */
 const pauseMillis = { first: 5000, longest: 300_000 }
 
-/**
- * Takes in how the work of a host is doing. Hosts of earlier releases report only failures, and late, so they are never
- * put on probation.
- */
-export const takeWork = (turn: CoordinatorTurn, space: Space, host: SpaceHost, { report, work }: Renewal): void => {
+/** Takes in how the work of a host is doing. */
+export const takeWork = (turn: CoordinatorTurn, space: Space, host: SpaceHost, { work }: Renewal): void => {
   host.work = work
-  const reported = work?.failing ?? report?.failing.map(({ shard }) => shard)
-  if (reported === undefined) return
   const runsHere = (shard: number) => isRunningAt(space, host, shard)
   // Work that was stopped no longer fails, but it has not recovered.
   if (!host.draining) for (const shard of space.failing) if (runsHere(shard)) space.failing.delete(shard)
-  for (const shard of reported.filter(runsHere)) {
+  for (const shard of work.failing.filter(runsHere)) {
     space.failing.add(shard)
     if (space.failedBefore.has(shard)) acquit(turn, space, shard)
-    else if (work !== undefined && hasJustArrived(turn, space, shard)) blame(turn, space, host, shard)
+    else if (hasJustArrived(turn, space, shard)) blame(turn, space, host, shard)
   }
   if (hasPassedTrial(space, host)) endProbation(turn, space, host)
 }

@@ -40,18 +40,18 @@ export interface SpaceHost {
   held: number
   /** Shards that it is to get, and why. */
   readonly incoming: Map<number, MoveCause>
-  /** Its newest report; hosts of earlier releases send none. */
+  /** Its newest report. */
   report?: HostReport
   /** Since when it has been busy with more than its share of the load. */
   overloadedSinceMillis?: number | undefined
   zone?: string | undefined
-  /** Its copies; undefined for a host without state, or of an earlier release. */
+  /** Its copies; undefined for a host without state. */
   copies?: HostCopies
   /** The states of its copies that the table of owners shows; undefined while it shows none. */
   listedStates?: string | undefined
   /** The version of the table of owners that it was sent last. */
   tableVersion?: number
-  /** Undefined for a host of an earlier release. */
+  /** Undefined until its first renewal is taken in. */
   work?: HostWork | undefined
   /** When its run began, if it says so. */
   startedAtMillis?: number

@@ -54,7 +54,7 @@ export interface CopiesState {
 /** What happens to copies. */
 export type CopiesEvent =
   | { readonly _tag: "Tick" }
-  /** The coordinator has answered; one of an earlier release names no roles. */
+  /** The coordinator has answered. It names no roles if the renewal did not list the copies. */
   | { readonly _tag: "Assigned"; readonly roles: string | undefined }
   /** The work of the shard is about to start here, or has ended. */
   | { readonly _tag: "Owned" | "Released"; readonly shard: number }
@@ -162,7 +162,7 @@ const own = (turn: Turn, shard: number): void => {
   turn.hasChanged = true
 }
 
-/** Under a coordinator that knows no copies, standbys stay, none is added, and a shard that has left is dropped. */
+/** Without roles from the coordinator, standbys stay, none is added, and a shard that has left is dropped. */
 const standbysOnly = ({ copies, roles }: CopiesState): string =>
   roles.replaceAll(/./g, (role, shard: number) =>
     role === copyRole.standby && stateOfCopy(copies.get(shard)) !== "none" ? role : copyRole.none

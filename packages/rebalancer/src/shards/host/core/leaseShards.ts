@@ -51,7 +51,7 @@ export const takeLeases = (turn: HostTurn, answer: Leases): void => {
   }
   if (isNew) takeListing(turn, listing, untilMillis)
   takeGrace(state, answer)
-  state.isReady = answer.isReady ?? (answer.isSettled && hasStarted(state))
+  state.isReady = answer.isReady
 }
 
 /**
@@ -64,10 +64,6 @@ const takeGrace = ({ options, shards, term }: HostState, { graceMillis, sentAtMi
   for (const hosted of shards.values())
     if (!hosted.isReported) hosted.leasedUntilMillis = Math.max(hosted.leasedUntilMillis, untilMillis)
 }
-
-/** A coordinator of an earlier release sends no `isReady`, so the host judges by its own shards. */
-const hasStarted = ({ shards }: HostState): boolean =>
-  shards.size === 0 || [...shards.values()].some(({ work }) => work === "running")
 
 /**
  * A listing holds the changes from `since` to `version`. It applies only if it leaves no gap, and is not older than

@@ -11,7 +11,7 @@ export interface SealingFacts {
   readonly remembered: Sealing | undefined
   /** The option `sealed`. */
   readonly wanted: boolean | undefined
-  /** Whether the last coordinator was of a release that cannot seal. */
+  /** Whether the store was last written by a release that could not encrypt. */
   readonly isOfEarlierRelease: boolean
 }
 

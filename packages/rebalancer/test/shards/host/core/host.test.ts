@@ -42,6 +42,7 @@ const makeHost = () => {
           table: { since: 0, version: 0, owners: [] },
           hasOthers: true,
           isSettled: true,
+          isReady: true,
           more: false,
           ...answer
         }

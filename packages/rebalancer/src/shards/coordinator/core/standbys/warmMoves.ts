@@ -108,7 +108,7 @@ const advance = (
   const owner = ownerOfShard(space, shard)
   if (owner === undefined || conditionOf(state, owner, nowMillis) === "suspect") return
   const isOverdue = nowMillis - learner.sinceMillis >= warmUpMillis
-  // A host of an earlier release has no copies, and loads the shard when it gets it.
+  // A host without state has no copies, and loads the shard when it gets it.
   const isWarm = host.copies === undefined || isWarmAt(host, shard)
   const cause = isDraining(turn, owner) ? "draining" : learner.cause
   if (isWarm || (isOverdue && cause === "draining")) {
