@@ -28,7 +28,7 @@ const makeDispatcher = Effect.gen(function* () {
 export const dispatcher = Layer.effect(MigrationDispatcher, makeDispatcher)
 
 const loop = layerKickOnMembershipChange.pipe(
-  Layer.provideMerge(Rebalancer.layerPlacement({ interval: "2s", backpressureCpu: 0.8 })),
+  Layer.provideMerge(Rebalancer.layerPlacement({ interval: "2s" })),
   Layer.provide([dispatcher, Planner.layer()])
 )
 

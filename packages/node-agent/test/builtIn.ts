@@ -2,7 +2,7 @@ import { resolve } from "@coterie/election/rules"
 /** The shapes and sentences of an agent with all built-in features. */
 import { Context, Effect, Schema } from "effect"
 
-import { BuiltInEvent, BuiltInStatus } from "../src/compat/AgentApi.ts"
+import { BuiltInEvent, BuiltInStatus } from "../src/AgentApi.ts"
 import { localityEvents } from "../src/features/locality/events.ts"
 import { type AnyEvent, EventGap } from "../src/runtime/events/AgentEvent.ts"
 import { describeEvent } from "../src/runtime/events/describeEvent.ts"

@@ -1,5 +1,7 @@
 /** A program that embeds an agent and asks its API, as another process would. */
-import { Agent, AgentApi, ApiServer, configFrom } from "@coterie/node-agent"
+import { AgentApi } from "@coterie/node-agent"
+import { ApiServer, makeAgent } from "@coterie/node-agent/compose"
+import { builtInFeatures } from "@coterie/node-agent/features"
 import { Console, Effect, References } from "effect"
 import { FetchHttpClient, HttpClient, HttpClientRequest } from "effect/http"
 import { HttpApiClient } from "effect/http-api"
@@ -13,8 +15,9 @@ const program = Effect.gen(function* () {
   yield* Console.log(`${node} of ${cluster} answers at ${url}`)
 })
 
+const agent = makeAgent(builtInFeatures)
 const config = await Effect.runPromise(
-  configFrom({
+  agent.configFrom({
     cluster: "demo",
     node: { id: "n1" },
     api: { ops: "127.0.0.1:0" },
@@ -25,7 +28,7 @@ const config = await Effect.runPromise(
 await Effect.runPromise(
   program.pipe(
     Effect.timeout("10 seconds"),
-    Effect.provide([Agent.layer(config), FetchHttpClient.layer]),
+    Effect.provide([agent.layer(config), FetchHttpClient.layer]),
     Effect.provideService(References.MinimumLogLevel, "Warn")
   )
 )

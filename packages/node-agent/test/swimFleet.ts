@@ -1,8 +1,8 @@
 import { makeSwimMemoryNetwork } from "@coterie/membership/testing"
 import { Effect, Exit, Layer, Schedule, Scope } from "effect"
 
-import { configFrom } from "../src/AgentConfig.ts"
-import { type AgentParts, layerWithBlocks } from "../src/compat/Agent.ts"
+import { configFrom } from "./AgentConfig.ts"
+import { type AgentParts, builtInAgent } from "./builtInAgent.ts"
 import { temporaryFolder } from "./temporaryFolder.ts"
 
 type Blocks = Required<Pick<Parameters<typeof configFrom>[0], "election" | "membership">>
@@ -25,7 +25,7 @@ export const makeSwimFleet = Effect.gen(function* () {
       election
     })
     const swimTransport = network.layer(`127.0.0.1:${id.slice(1)}`)
-    return yield* Layer.build(layerWithBlocks({ config, swimTransport, ...parts }))
+    return yield* Layer.build(builtInAgent({ config, swimTransport, ...parts }))
   })
 })
 

@@ -1,11 +1,8 @@
 /** The planner takes the owners and loads of the shards, and finds the moves that are worth making. */
 import { logSeldom } from "@coterie/membership/logSeldom"
-import { checkLayerOptions, withDefault } from "@coterie/membership/options"
+import { checkLayerOptions } from "@coterie/membership/options"
 import { Context, Effect, Layer, Schema, Semaphore } from "effect"
 
-import type { LoadPlanOptions } from "./compat/nodedb/core/loadPlan.ts"
-import { planSnapshot } from "./compat/nodedb/core/planSnapshot.ts"
-import { emptyFirst } from "./planner/core/emptyFirst.ts"
 import type { ExplainedPlan, Plan } from "./planner/core/model/plan.ts"
 import { type PlannerSettings, withDefaults } from "./planner/core/model/settings.ts"
 import { type ClusterSnapshot, findSnapshotFault } from "./planner/core/model/snapshot.ts"
@@ -43,30 +40,7 @@ export class Planner extends Context.Service<
    */
   static readonly layer = (options: PlannerOptionsInput = {}): Layer.Layer<Planner> =>
     Layer.effect(Planner, Effect.flatMap(checkLayerOptions("Planner", PlannerOptions, options), makePlanner))
-
-  /**
-   * The rule of the `nodedbCompat` policy. It compares one score per node, and does not check whether a move is an
-   * improvement.
-   */
-  static readonly layerNodedbCompat = (options: Omit<LoadPlanOptions, "weights">): Layer.Layer<Planner> =>
-    Layer.effect(
-      Planner,
-      Effect.map(checkLayerOptions("Planner.layerNodedbCompat", CompatOptions, options), (decoded) => ({
-        plan: (snapshot) => Effect.map(checked(snapshot), () => emptyFirst(snapshot, planSnapshot(snapshot, decoded)))
-      }))
-    )
 }
-
-const notNegative = Schema.Number.check(
-  Schema.makeFilter((value) => (value >= 0 ? undefined : "expected a number of at least 0"))
-)
-
-/** Looser than `RebalancerOptions`, since this planner also works with `Infinity`. */
-const CompatOptions = Schema.Struct({
-  imbalanceThresholdPercent: withDefault(notNegative, 20),
-  maxMovesPerGroup: withDefault(notNegative, 1),
-  maxMovesTotal: withDefault(notNegative, 10)
-})
 
 /** A search of some tens of milliseconds. Most small clusters need far less, and so never start a thread. */
 const effortHere = 1e6

@@ -1,22 +1,18 @@
 /**
- * The rebalancer port. Each sweep compares the nodes' loads, and moves the leaders of shards from hot nodes to cold
- * ones.
+ * The rebalancer port. Each sweep compares the nodes' loads, and moves shards from hot nodes to cold ones.
  *
  * Run it on only one node of a cluster, or every move is dispatched several times: `campaign(rebalancer.run())`. If
- * `Decisions` is provided, it empties drained nodes. During a pause it starts only moves that empty a node, and none
- * while it cannot read the decisions.
+ * `Overrides` is provided, it empties drained nodes. During a pause it starts only moves that empty a node, and none
+ * while it cannot read the overrides.
  */
 import { reportDefect } from "@coterie/membership/keepRunning"
 import { checkLayerOptions } from "@coterie/membership/options"
-import { Cause, Context, DateTime, Duration, Effect, Latch, Layer, PubSub, Semaphore, Stream, Struct } from "effect"
+import { Cause, Context, DateTime, Duration, Effect, Latch, Layer, PubSub, Semaphore, Stream } from "effect"
 
-import type { LoadPlan } from "./compat/nodedb/core/loadPlan.ts"
-import { decideSweep, type SweepInputs } from "./compat/nodedb/decideSweep.ts"
-import { Planner } from "./Planner.ts"
 import type { DecidedPlan } from "./planner/core/explain/explain.ts"
 import { PlannerOptions } from "./planner/PlannerOptions.ts"
 import { decidePlacement, type PlacementInputs } from "./sweep/decidePlacement.ts"
-import { type DispatchState, makeDispatches } from "./sweep/dispatchMoves.ts"
+import { makeDispatches } from "./sweep/dispatchMoves.ts"
 import type { MigrationDispatcher } from "./sweep/MigrationDispatcher.ts"
 import { countNoMove, loopMetrics } from "./sweep/rebalancerMetrics.ts"
 import { RebalancerOptions, type RebalancerOptionsInput } from "./sweep/RebalancerOptions.ts"
@@ -45,10 +41,8 @@ export class Rebalancer extends Context.Service<
      * moves in progress. A second `run` waits for the first to end.
      */
     run(shutdown?: Effect.Effect<unknown, unknown>): Effect.Effect<void>
-    /** The last plan over a control store, or undefined until a sweep has made one. */
-    readonly lastPlan: Effect.Effect<LoadPlan | undefined>
-    /** The last plan of any planner, with its snapshot. Undefined until a sweep has made one. */
-    readonly lastDecided?: Effect.Effect<DecidedPlan | undefined>
+    /** The last plan, with its snapshot. Undefined until a sweep has made one. */
+    readonly lastDecided: Effect.Effect<DecidedPlan | undefined>
     /** The last `options.history` decisions, newest last. */
     readonly recent: Effect.Effect<ReadonlyArray<SweepDecision>>
     /**
@@ -59,25 +53,9 @@ export class Rebalancer extends Context.Service<
   }
 >()("@coterie/rebalancer/Rebalancer") {
   /**
-   * A rebalancer over a control store, with the rules of `nodedbCompat`. It is idle until you call `run` or
-   * `sweepOnce`. An invalid option is a defect (`OptionInvalid`): decode untrusted options with `RebalancerOptions`.
-   */
-  static readonly layer = (
-    options: RebalancerOptionsInput = {}
-  ): Layer.Layer<Rebalancer, never, SweepInputs | MigrationDispatcher> =>
-    Layer.unwrap(
-      Effect.map(checked(options), (decoded) =>
-        Layer.effect(
-          Rebalancer,
-          makeRebalancer(decoded, () => decideSweep(decoded))
-        ).pipe(Layer.provide(Planner.layerNodedbCompat(Struct.pick(decoded, compatOptions))))
-      )
-    )
-
-  /**
    * A rebalancer over any placement and with any planner; the planner also limits how much a sweep moves. It is idle
-   * until you call `run` or `sweepOnce`. `backpressureCpu`, `maxMovesTotal` and `maxMovesPerGroup` default to
-   * `Infinity` here. `weights` and `imbalanceThresholdPercent` apply only to `nodedbCompat`, and cause a warning.
+   * until you call `run` or `sweepOnce`. An invalid option is a defect (`OptionInvalid`): decode untrusted options
+   * with `RebalancerOptions`.
    *
    * @example
    *   import { ElectionGate, type MigrationDispatcher, type Placement, Planner, Rebalancer } from "@coterie/rebalancer"
@@ -93,12 +71,7 @@ export class Rebalancer extends Context.Service<
   static readonly layerPlacement = (
     options: RebalancerOptionsInput = {}
   ): Layer.Layer<Rebalancer, never, PlacementInputs | MigrationDispatcher> =>
-    Layer.effect(
-      Rebalancer,
-      Effect.flatMap(placementOptions(options), (decoded) =>
-        makeRebalancer(decoded, (earlier) => decidePlacement(decoded, earlier))
-      )
-    )
+    Layer.effect(Rebalancer, Effect.flatMap(checkOptions(options), makeRebalancer))
 
   /** Runs the loop until the scope ends. */
   static readonly layerRun: Layer.Layer<never, never, Rebalancer> = Layer.effectDiscard(
@@ -106,30 +79,15 @@ export class Rebalancer extends Context.Service<
   )
 }
 
-const compatOptions = ["imbalanceThresholdPercent", "maxMovesPerGroup", "maxMovesTotal"] as const
-
-const checked = (options: RebalancerOptionsInput) => checkLayerOptions("Rebalancer", RebalancerOptions, options)
-
-const placementOptions = Effect.fnUntraced(function* (given: RebalancerOptionsInput) {
-  const decoded = yield* checked(given)
-  const ignored = (["imbalanceThresholdPercent", "weights"] as const).filter((name) => given[name] !== undefined)
-  if (ignored.length > 0)
-    yield* Effect.logWarning(
-      `Rebalancer.layerPlacement ignores ${ignored.join(" and ")}; set start and settle of Planner.layer instead`
-    )
+const checkOptions = Effect.fnUntraced(function* (given: RebalancerOptionsInput) {
   const misplaced = Object.keys(PlannerOptions.fields).filter((name) => name in given)
   if (misplaced.length > 0)
     yield* Effect.logWarning(`Rebalancer: pass ${misplaced.join(" and ")} to Planner.layer instead`)
-  // The schema's defaults are those of `nodedbCompat`, and would slow a planner that has limits of its own.
-  const { backpressureCpu = Infinity, maxMovesPerGroup = Infinity, maxMovesTotal = Infinity } = given
-  return { ...decoded, backpressureCpu, maxMovesPerGroup, maxMovesTotal }
+  return yield* checkLayerOptions("Rebalancer", RebalancerOptions, given)
 })
 
-const makeRebalancer = Effect.fnUntraced(function* <R>(
-  options: RebalancerOptions,
-  decide: (earlier: DispatchState) => Effect.Effect<SweepOutcome, never, R>
-) {
-  const services = yield* Effect.context<R>()
+const makeRebalancer = Effect.fnUntraced(function* (options: RebalancerOptions) {
+  const services = yield* Effect.context<PlacementInputs>()
   const dispatches = yield* makeDispatches(options.maxMovesPending)
   const published = yield* PubSub.sliding<SweepDecision>(options.history)
   const sweeping = yield* Semaphore.make(1)
@@ -137,14 +95,14 @@ const makeRebalancer = Effect.fnUntraced(function* <R>(
   const kicked = yield* Latch.make(false)
   const repeatKick = yield* makeRepeatKick(kicked)
   let sweeps = 0
-  let lastPlan: LoadPlan | undefined
   let lastDecided: DecidedPlan | undefined
   let recent: ReadonlyArray<SweepDecision> = []
   yield* loopMetrics.register
 
   const sweep = Effect.fn("Rebalancer.sweep")(function* (trigger: SweepTrigger) {
     const at = DateTime.formatIso(yield* DateTime.now)
-    const [took, { action, decided, isPremature, isRepairing, plan, steps }] = yield* decide(
+    const [took, { action, decided, isPremature, isRepairing, steps }] = yield* decidePlacement(
+      options,
       dispatches.beginSweep()
     ).pipe(
       Effect.flatMap((outcome) => stillWanted(outcome, options)),
@@ -160,7 +118,6 @@ const makeRebalancer = Effect.fnUntraced(function* <R>(
     yield* repeatKick(trigger, isPremature === true)
     yield* loopMetrics.completed(took)
     sweeps += 1
-    lastPlan = plan ?? lastPlan
     lastDecided = decided ?? lastDecided
     const decision = { sweep: sweeps, trigger, at, tookMillis: Duration.toMillis(took), action }
     recent = [...recent, decision].slice(-options.history)
@@ -178,7 +135,6 @@ const makeRebalancer = Effect.fnUntraced(function* <R>(
       Effect.onInterrupt(() => dispatches.interrupt),
       Semaphore.withPermit(running)
     ),
-    lastPlan: Effect.sync(() => lastPlan),
     lastDecided: Effect.sync(() => lastDecided),
     recent: Effect.sync(() => recent),
     decisions: Stream.fromPubSub(published)

@@ -7,8 +7,6 @@ export type {
   LeaderSettings
 } from "./planner/core/leaders/groups.ts"
 export { makeLeaderPlanner } from "./planner/core/leaders/leaderPlanner.ts"
-export { type Liveness, shouldKick } from "./sweep/core/liveness.ts"
-export { compareIds } from "./compat/nodedb/core/order.ts"
 export { diffPlans, type PlanDifference } from "./planner/core/explain/diffPlans.ts"
 export { emptyFirst } from "./planner/core/emptyFirst.ts"
 export {
@@ -25,6 +23,7 @@ export type {
   Fullness,
   HotNode,
   MoveCause,
+  NoPlanReason,
   Plan,
   PlannedShardMove,
   ShardDrop,
@@ -50,7 +49,6 @@ export {
 } from "./planner/core/model/snapshot.ts"
 export { type LoadChange, makeWarmPlanner, type WarmPlanner } from "./planner/core/warmPlanner.ts"
 export { type ClusterEdit, whatIf } from "./planner/core/model/whatIf.ts"
-export { countRequest, openRateWindow, type RateWindow, requestsPerSecond } from "./compat/nodedb/core/rateWindow.ts"
 export { shardOfKey } from "./shards/core/shardOfKey.ts"
 export { type ElectingGroup, ElectionGate } from "./sweep/ElectionGate.ts"
 export { layerKickOnMembershipChange } from "./sweep/KickOnMembershipChange.ts"
@@ -114,162 +112,3 @@ export {
   DecisionsUnavailable
 } from "./overrides/Decisions.ts"
 export { LeaderDecisions, LeaderDecisions as LeaderOverrides } from "./overrides/LeaderDecisions.ts"
-
-export {
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  type ControlSnapshot,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  ControlStore,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  ControlStoreError,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  RevisionConflict,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  StoreUnavailable,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  updateControlState
-} from "./compat/nodedb/ControlStore.ts"
-export {
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  type ClusterLifecycle,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  clusterLifecycleLabel,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  clusterLifecycleLabels,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  describeClusterLifecycle
-} from "./compat/nodedb/core/clusterLifecycle.ts"
-export {
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  applyMove,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  type ControlState,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  type MoveOutcome
-} from "./compat/nodedb/core/controlState.ts"
-export {
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  type CountPlan,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  countPlan
-} from "./compat/nodedb/core/countPlan.ts"
-export {
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  type LoadWeights,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  normalizedScore
-} from "./compat/nodedb/core/load.ts"
-export {
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  type LoadPlan,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  loadPlan,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  type LoadPlanOptions,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  type LoadView,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  type NoPlanReason
-} from "./compat/nodedb/core/loadPlan.ts"
-export {
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  addGroupLearner,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  type Group,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  groupIds,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  locateShard,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  promoteGroupLearner,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  reassignShard,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  removeGroupMember,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  type RoutingTable,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  setGroupMembers,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  setLeader,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  shardCount,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  type ShardLocation,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  type UniformLayout,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  uniformRouting
-} from "./compat/nodedb/core/routing.ts"
-export {
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  shardOfCollection
-} from "./compat/nodedb/core/shardOfCollection.ts"
-export {
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  activeTopology,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  currentWireVersion,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  defaultWireVersion,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  emptyTopology,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  isActive,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  isVoter,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  joinAsLearner,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  type LearnerLag,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  type NewNode,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  type NodeInfo,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  type NodeState,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  nodeStateCodes,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  promoteToVoter,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  putNode,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  receivesLog,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  removeNode,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  setNodeState,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  type Topology
-} from "./compat/nodedb/core/topology.ts"
-export {
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  LoadMetrics,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  LoadMetricsUnavailable,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  LoadRecord,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  LoadSnapshot
-} from "./compat/nodedb/LoadMetrics.ts"
-export {
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  NoActiveNodes,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  planByCount
-} from "./compat/nodedb/planByCount.ts"
-export {
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  type MappedShard,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  Routing,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  ShardNotMapped
-} from "./compat/nodedb/Routing.ts"
-export {
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  carryHints,
-  /** @deprecated Import it from `@coterie/rebalancer/nodedbCompat`. */
-  forgetLeader
-} from "./sweep/core/liveness.ts"

@@ -3,18 +3,13 @@ import { Cause, Deferred, Duration, Effect, Exit, Fiber, Layer, Ref, Schema, Str
 import { TestClock } from "effect/testing"
 
 import {
-  ControlStore,
-  ControlStoreError,
   DispatchFailed,
-  LoadMetricsUnavailable,
   MigrationDispatcher,
-  Rebalancer,
+  PlacementUnavailable,
   RebalancerOptions,
-  StoreUnavailable,
   SweepDecision
 } from "../src/index.ts"
-import { load } from "./support/loads.ts"
-import { balanced, imbalanced, makeWorld, samples, withOwnMetrics } from "./support/world.ts"
+import { balanced, clusterOf, makeWorld, samples, withOwnMetrics } from "./support/world.ts"
 
 const reasonOf = ({ action }: SweepDecision) => (action._tag === "Skipped" ? action.reason : action._tag)
 const settle = Effect.yieldNow.pipe(Effect.repeat({ times: 20 }))
@@ -30,9 +25,16 @@ describe("a sweep", () => {
       assert.isTrue(moves.every(({ source }) => source === "1"))
       assert.deepStrictEqual(action, { _tag: "Dispatched", moves })
       assert.deepStrictEqual(yield* samples("rebalancer_loop_errors_total"), { "kind=none": 0 })
-      assert.deepStrictEqual(yield* samples("rebalancer_moves_total"), { "kind=leader,outcome=completed": 6 })
+      assert.deepStrictEqual(yield* samples("rebalancer_moves_total"), { "kind=replica,outcome=completed": 6 })
       assert.deepStrictEqual(yield* samples("rebalancer_pending_moves"), { "": 0 })
     }).pipe(withOwnMetrics)
+  )
+
+  it.effect("makes the same moves on every node that sees the same cluster", () =>
+    Effect.gen(function* () {
+      const [first, second] = [yield* makeWorld(), yield* makeWorld()]
+      assert.deepStrictEqual((yield* first.rebalancer.sweepOnce).action, (yield* second.rebalancer.sweepOnce).action)
+    })
   )
 
   it.effect("waits while a group elects: counted as an iteration, not as an error", () =>
@@ -53,12 +55,8 @@ describe("a sweep", () => {
 
   it.effect("of a balanced cluster dispatches nothing and says how balanced it is", () =>
     Effect.gen(function* () {
-      const { dispatched, rebalancer } = yield* makeWorld({ loads: balanced })
-      assert.deepStrictEqual(reasonOf(yield* rebalancer.sweepOnce), {
-        _tag: "balanced",
-        spread: 0,
-        allowed: 22
-      })
+      const { dispatched, rebalancer } = yield* makeWorld({ cluster: balanced })
+      assert.deepInclude(reasonOf(yield* rebalancer.sweepOnce), { _tag: "balanced", spread: 0 })
       assert.deepStrictEqual(yield* dispatched, [])
       assert.deepStrictEqual(yield* samples("rebalancer_no_move_total"), { "reason=balanced": 1 })
     }).pipe(withOwnMetrics)
@@ -67,10 +65,10 @@ describe("a sweep", () => {
   it.effect("without load metrics does nothing and counts the error", () =>
     Effect.gen(function* () {
       const { dispatched, rebalancer, snapshot } = yield* makeWorld()
-      yield* Ref.set(snapshot, Effect.fail(new LoadMetricsUnavailable({ detail: "scrape failed" })))
+      yield* Ref.set(snapshot, Effect.fail(new PlacementUnavailable({ detail: "scrape failed" })))
       assert.deepStrictEqual(reasonOf(yield* rebalancer.sweepOnce), {
         _tag: "metricsUnavailable",
-        detail: "no load metrics: scrape failed"
+        detail: "scrape failed"
       })
       assert.deepStrictEqual(yield* dispatched, [])
       assert.deepStrictEqual(yield* samples("rebalancer_loop_errors_total"), { "kind=metrics_snapshot": 1 })
@@ -81,22 +79,15 @@ describe("a sweep", () => {
   it.effect("keeps the reason short, however much a broken source answers", () =>
     Effect.gen(function* () {
       const { rebalancer, snapshot } = yield* makeWorld()
-      yield* Ref.set(snapshot, Effect.fail(new LoadMetricsUnavailable({ detail: "<html>".repeat(100_000) })))
+      yield* Ref.set(snapshot, Effect.fail(new PlacementUnavailable({ detail: "<html>".repeat(100_000) })))
       const { detail } = reasonOf(yield* rebalancer.sweepOnce) as { detail: string }
       assert.strictEqual(detail.length, 300)
     })
   )
 
-  it.effect("holds back while one node's cpu is at 0.95, and names the first such node", () =>
+  it.effect("by default holds back while one node's cpu is at 0.95, and names the first such node", () =>
     Effect.gen(function* () {
-      const [hot, second, third] = imbalanced
-      const { dispatched, rebalancer } = yield* makeWorld({
-        loads: [
-          hot ?? load("1"),
-          { ...(second ?? load("2")), cpuUtilization: 0.95 },
-          { ...(third ?? load("3")), cpuUtilization: 0.99 }
-        ]
-      })
+      const { dispatched, rebalancer } = yield* makeWorld({ cluster: clusterOf("111111111", [0, 0.95, 0.99]) })
       assert.deepStrictEqual(reasonOf(yield* rebalancer.sweepOnce), {
         _tag: "backpressure",
         node: "2",
@@ -110,9 +101,8 @@ describe("a sweep", () => {
 
   it.effect("does not hold back at the threshold, nor for a cpu that is not a number", () =>
     Effect.gen(function* () {
-      const { rebalancer, snapshot } = yield* makeWorld()
-      for (const cpuUtilization of [0.8, Number.NaN]) {
-        yield* Ref.set(snapshot, Effect.succeed(imbalanced.map((record) => ({ ...record, cpuUtilization }))))
+      for (const cpu of [0.8, Number.NaN]) {
+        const { rebalancer } = yield* makeWorld({ cluster: clusterOf("111111111", [cpu, cpu, cpu]) })
         assert.strictEqual(reasonOf(yield* rebalancer.sweepOnce), "Dispatched")
       }
     })
@@ -121,21 +111,13 @@ describe("a sweep", () => {
   it.effect("asks in order: the gate first, then the metrics, then the cpu", () =>
     Effect.gen(function* () {
       const { gate, rebalancer, snapshot } = yield* makeWorld()
-      const busy = Effect.succeed(imbalanced.map((record) => ({ ...record, cpuUtilization: 1 })))
+      const busy = Effect.succeed(clusterOf("111111111", [1, 1, 1]))
       yield* Ref.set(gate, Effect.succeed({ group: "g1", detail: "electing" }))
       yield* Ref.set(snapshot, Effect.die("asked for metrics while electing"))
       assert.propertyVal(reasonOf(yield* rebalancer.sweepOnce), "_tag", "electing")
       yield* Ref.set(gate, Effect.undefined)
       yield* Ref.set(snapshot, busy)
       assert.propertyVal(reasonOf(yield* rebalancer.sweepOnce), "_tag", "backpressure")
-    })
-  )
-
-  it.effect("with a score that is not a number plans nothing and fails nothing", () =>
-    Effect.gen(function* () {
-      const { rebalancer, snapshot } = yield* makeWorld()
-      yield* Ref.set(snapshot, Effect.succeed([...imbalanced.slice(0, 2), load("3", { readsPerSecond: Number.NaN })]))
-      assert.deepStrictEqual(reasonOf(yield* rebalancer.sweepOnce), { _tag: "unscorable", nodes: ["3"] })
     })
   )
 
@@ -173,7 +155,7 @@ describe("a dispatch", () => {
       yield* Deferred.succeed(finish, undefined)
       yield* settle
       assert.deepStrictEqual(yield* samples("rebalancer_pending_moves"), { "": 0 })
-      assert.deepStrictEqual(yield* samples("rebalancer_moves_total"), { "kind=leader,outcome=completed": 6 })
+      assert.deepStrictEqual(yield* samples("rebalancer_moves_total"), { "kind=replica,outcome=completed": 6 })
     }).pipe(withOwnMetrics)
   )
 
@@ -183,7 +165,7 @@ describe("a dispatch", () => {
       assert.strictEqual(reasonOf(yield* rebalancer.sweepOnce), "Dispatched")
       yield* settle
       assert.deepStrictEqual(yield* samples("rebalancer_loop_errors_total"), { "kind=dispatch": 6 })
-      assert.deepStrictEqual(yield* samples("rebalancer_moves_total"), { "kind=leader,outcome=failed": 6 })
+      assert.deepStrictEqual(yield* samples("rebalancer_moves_total"), { "kind=replica,outcome=failed": 6 })
     }).pipe(withOwnMetrics)
   )
 
@@ -209,7 +191,7 @@ describe("a dispatch", () => {
       yield* rebalancer.sweepOnce
       yield* rebalancer.sweepOnce
       assert.deepStrictEqual(yield* samples("rebalancer_pending_moves"), { "": 4 })
-      assert.deepStrictEqual(yield* samples("rebalancer_moves_total"), { "kind=leader,outcome=refused": 8 })
+      assert.deepStrictEqual(yield* samples("rebalancer_moves_total"), { "kind=replica,outcome=refused": 8 })
       assert.deepStrictEqual(yield* samples("rebalancer_loop_errors_total"), { "kind=dispatch": 8 })
     }).pipe(withOwnMetrics)
   )
@@ -233,28 +215,12 @@ describe("a dispatch", () => {
     }).pipe(withOwnMetrics)
   )
 
-  it.effect("over the control store really changes the routing table", () =>
-    Effect.gen(function* () {
-      const { rebalancer, store } = yield* makeWorld({ dispatcher: MigrationDispatcher.layerControlStore })
-      const before = (yield* store.read).state.routing
-      const { action } = yield* rebalancer.sweepOnce
-      yield* settle
-      const after = (yield* store.read).state.routing
-      assert.strictEqual(action._tag, "Dispatched")
-      assert.notDeepEqual(after.groups, before.groups)
-      for (const { group, source, target } of action._tag === "Dispatched" ? action.moves : []) {
-        assert.strictEqual(source, "1")
-        assert.strictEqual(after.groups.get(group)?.leader, target)
-        assert.strictEqual(after.groups.get(group)?.members.length, before.groups.get(group)?.members.length)
-      }
-    })
-  )
 })
 
 describe("decisions", () => {
   it.effect("are kept, newest last, up to a limit, and numbered on", () =>
     Effect.gen(function* () {
-      const { rebalancer } = yield* makeWorld({ loads: balanced, options: { history: 3 } })
+      const { rebalancer } = yield* makeWorld({ cluster: balanced, options: { history: 3 } })
       for (let count = 0; count < 5; count += 1) yield* rebalancer.sweepOnce
       const recent = yield* rebalancer.recent
       assert.deepStrictEqual(
@@ -266,7 +232,7 @@ describe("decisions", () => {
 
   it.effect("are streamed as they are made", () =>
     Effect.gen(function* () {
-      const { rebalancer } = yield* makeWorld({ loads: balanced })
+      const { rebalancer } = yield* makeWorld({ cluster: balanced })
       const reader = yield* rebalancer.decisions.pipe(
         Stream.take(2),
         Stream.runCollect,
@@ -291,60 +257,24 @@ describe("decisions", () => {
     })
   )
 
-  it.effect("leave the plan behind them, with the scores it was made from", () =>
+  it.effect("leave the plan behind them, with the snapshot that it was made from", () =>
     Effect.gen(function* () {
       const { rebalancer, snapshot } = yield* makeWorld()
-      assert.strictEqual(yield* rebalancer.lastPlan, undefined)
+      assert.isUndefined(yield* rebalancer.lastDecided)
       yield* rebalancer.sweepOnce
-      const plan = yield* rebalancer.lastPlan
-      assert.strictEqual(plan?._tag, "Planned")
-      assert.deepStrictEqual(plan?.scores.at(-1), { node: "1", score: 5900 })
-      yield* Ref.set(snapshot, Effect.fail(new LoadMetricsUnavailable({ detail: "scrape failed" })))
+      const decided = yield* rebalancer.lastDecided
+      assert.deepStrictEqual([decided.plan.moves.length, decided.snapshot.shards.count], [6, 9])
+      yield* Ref.set(snapshot, Effect.fail(new PlacementUnavailable({ detail: "scrape failed" })))
       yield* rebalancer.sweepOnce
-      assert.strictEqual(yield* rebalancer.lastPlan, plan, "a sweep that plans nothing keeps the last plan")
+      assert.strictEqual(yield* rebalancer.lastDecided, decided, "a sweep that plans nothing keeps the last plan")
     })
-  )
-})
-
-describe("the control store", () => {
-  it.effect("failing to answer is a reason to move nothing", () =>
-    Effect.gen(function* () {
-      const world = yield* makeWorld()
-      const down = new ControlStoreError({ reason: new StoreUnavailable({ detail: "disk full" }) })
-      const layer = Rebalancer.layer().pipe(
-        Layer.provide(Layer.mock(ControlStore, { read: Effect.fail(down) })),
-        Layer.provide(Layer.succeedContext(world.context))
-      )
-      const { action } = yield* Effect.flatMap(Rebalancer, ({ sweepOnce }) => sweepOnce).pipe(Effect.provide(layer))
-      assert.deepStrictEqual(action, {
-        _tag: "Skipped",
-        reason: {
-          _tag: "controlStoreUnavailable",
-          detail: "the control store is unavailable: disk full"
-        }
-      })
-      assert.deepStrictEqual(yield* samples("rebalancer_loop_errors_total"), { "kind=control_store": 1 })
-    }).pipe(withOwnMetrics)
   )
 })
 
 describe("options", () => {
-  it("are those of the compatible policy when left out", () => {
-    const { backpressureCpu, imbalanceThresholdPercent, interval, maxMovesPerGroup, maxMovesTotal, weights } =
-      RebalancerOptions.make({})
-    assert.strictEqual(Duration.toSeconds(interval), 30)
-    assert.strictEqual(backpressureCpu, 0.8)
-    assert.strictEqual(imbalanceThresholdPercent, 20)
-    assert.strictEqual(maxMovesPerGroup, 1)
-    assert.strictEqual(maxMovesTotal, 10)
-    assert.deepStrictEqual(weights, {
-      shards: 1,
-      mebibytes: 1,
-      writes: 1,
-      reads: 1,
-      queries: 1,
-      latencyMillis: 0.001
-    })
+  it("leave the limits on moves to the planner, and sweep every 30 s", () => {
+    const { interval, maxMovesPerGroup, maxMovesTotal } = RebalancerOptions.make({})
+    assert.deepStrictEqual([Duration.toSeconds(interval), maxMovesPerGroup, maxMovesTotal], [30, Infinity, Infinity])
   })
 
   it.each<[string, unknown]>([
@@ -353,11 +283,9 @@ describe("options", () => {
     ["interval", 30],
     ["backpressureCpu", 1.5],
     ["backpressureCpu", Number.NaN],
-    ["imbalanceThresholdPercent", 256],
-    ["imbalanceThresholdPercent", 20.5],
     ["maxMovesTotal", -1],
+    ["maxMovesTotal", 1.5],
     ["maxMovesTotal", 1_000_000],
-    ["weights", { reads: -1 }],
     ["history", 0]
   ])("refuse %s = %j and name it", (key, value) => {
     const result = Schema.decodeExit(RebalancerOptions)({ [key]: value })
@@ -365,12 +293,4 @@ describe("options", () => {
     assert.include(Exit.isFailure(result) ? Cause.pretty(result.cause) : "", key)
   })
 
-  it("take one weight and keep the other defaults", () => {
-    const { interval, weights } = Schema.decodeSync(RebalancerOptions)({
-      interval: "5 minutes",
-      weights: { shards: 5 }
-    })
-    assert.strictEqual(Duration.toMinutes(interval), 5)
-    assert.deepStrictEqual([weights.shards, weights.mebibytes, weights.latencyMillis], [5, 1, 0.001])
-  })
 })

@@ -105,14 +105,12 @@ describe("a layer names a wrong or unknown option", () => {
   for (const [layer, expected] of [
     [Planner.layer({ start: 0.03 }), "Planner: settle must be less than start (0.03), not 0.05"],
     [Planner.layer({ maxMove: 1 }), "Planner: ignores maxMove;"],
-    [Planner.layerNodedbCompat({ maxMovesTotal: Number.NaN }), "Planner.layerNodedbCompat: maxMovesTotal must"],
-    [Planner.layerNodedbCompat({ maxMoves: 1 }), "Planner.layerNodedbCompat: ignores maxMoves;"],
     [FilePromiseStore.layer(undefined), "FilePromiseStore: path is missing"],
     [FilePromiseStore.layer(""), "FilePromiseStore: path must"],
     [SqlitePromiseStore.layer({ path: "", node: "a" }), "SqlitePromiseStore: path"],
     [InMemoryGroups.layer({}), "InMemoryGroups: groups is missing"],
     [Rebalancer.layerPlacement({ movesPerNode: 1 }), "pass movesPerNode to Planner.layer"],
-    [Rebalancer.layer({ weights: { shard: 1 } }), "Rebalancer.weights: ignores shard;"],
+    [Rebalancer.layerPlacement({ weights: {} }), "Rebalancer: ignores weights;"],
     [LeaseElection.layer({ self: "a", nmae: "x" }), "LeaseElection: ignores nmae;"],
     [StaticMembership.layer({}), "StaticMembership: self is missing"],
     [

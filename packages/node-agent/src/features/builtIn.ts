@@ -1,7 +1,7 @@
 /**
  * The features of `coterie`. A feature's `feature.ts`, `config.ts`, `status.ts` and `commands.ts` load with every
  * command, so they import the rest on demand. To put its routes or status fields into the typed client, list them in
- * `compat/AgentApi.ts`.
+ * `AgentApi.ts`.
  */
 import { check } from "./check/feature.ts"
 import { decommission } from "./decommission/feature.ts"

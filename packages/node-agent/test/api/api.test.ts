@@ -3,8 +3,8 @@ import { Effect, Schedule, Stream } from "effect"
 import { FetchHttpClient, HttpClient, HttpClientRequest } from "effect/http"
 import { HttpApiClient } from "effect/http-api"
 
-import { AgentBlocks } from "../../src/AgentBlocks.ts"
-import { AgentApi } from "../../src/compat/AgentApi.ts"
+import { AgentServices } from "../builtInAgent.ts"
+import { AgentApi } from "../../src/AgentApi.ts"
 import type { MembersReport } from "../../src/features/members/responses.ts"
 import { version } from "../../src/version.ts"
 import { withAgent } from "./withAgent.ts"
@@ -210,7 +210,7 @@ describe("state", () => {
   it.live("of groups has the voters, the measured round trips and the decision", () =>
     withAgent((send) =>
       Effect.gen(function* () {
-        const { locality } = yield* AgentBlocks
+        const { locality } = yield* AgentServices
         assert.isDefined(locality)
         yield* locality.evaluateNow
         const { body } = yield* send("/v1/groups")
@@ -232,7 +232,7 @@ describe("state", () => {
   it.live("streams decisions: those that were made, then each as it is made, without repeating one", () =>
     withAgent((_, url) =>
       Effect.gen(function* () {
-        const { locality } = yield* AgentBlocks
+        const { locality } = yield* AgentServices
         assert.isDefined(locality)
         yield* locality.evaluateNow
         const agent = yield* HttpApiClient.make(AgentApi, {

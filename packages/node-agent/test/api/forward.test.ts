@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, References } from "effect"
 import { HttpServerRequest, HttpServerResponse } from "effect/http"
 
-import { AgentBlocks } from "../../src/AgentBlocks.ts"
+import { AgentServices } from "../builtInAgent.ts"
 import { Caller } from "../../src/api/Caller.ts"
 import { forwardTo } from "../../src/api/forward.ts"
 import { newSwimKey } from "../../src/config/sections/swimKey.ts"
@@ -24,7 +24,7 @@ const pair = Effect.fnUntraced(function* (
     })
   const n1 = yield* agent("n1")
   const n2 = yield* agent("n2")
-  const { membership } = Context.get(n1, AgentBlocks)
+  const { membership } = Context.get(n1, AgentServices)
   yield* eventually(membership.members, (members) => members.length === 2)
   return { n1, n2 }
 })

@@ -3,10 +3,9 @@ import { InMemoryGroups } from "@coterie/election"
 import { withoutStalls } from "@coterie/tools-engines"
 import { Effect, Layer, Logger, References, Schedule } from "effect"
 
-import { AgentBlocks } from "../../src/AgentBlocks.ts"
-import { configFrom } from "../../src/AgentConfig.ts"
+import { AgentServices, builtInAgent } from "../builtInAgent.ts"
+import { configFrom } from "../AgentConfig.ts"
 import { ApiServer } from "../../src/api/ApiServer.ts"
-import { Agent } from "../../src/compat/Agent.ts"
 import { temporaryFolder } from "../temporaryFolder.ts"
 
 /** An engine whose local node leads one of two groups. */
@@ -35,7 +34,7 @@ export const withAgent = <A, E>(
   run: (
     send: (path: string, init?: RequestInit) => Effect.Effect<Answer>,
     url: string
-  ) => Effect.Effect<A, E, AgentBlocks>,
+  ) => Effect.Effect<A, E, AgentServices>,
   overrides: Partial<Parameters<typeof configFrom>[0]> = {},
   withEngine = true,
   /** Gets all that the agent logs, a JSON object each; without it nothing is logged. */
@@ -52,11 +51,11 @@ export const withAgent = <A, E>(
       drain: { readinessDelay: "0ms" },
       ...overrides
     })
-    const agent = Agent.layerWith({ config, ...(withEngine ? { consensusGroups: engine } : {}) })
+    const agent = builtInAgent({ config, ...(withEngine ? { consensusGroups: engine } : {}) })
     return yield* Effect.gen(function* () {
       const { url } = yield* ApiServer
       const send = (path: string, init?: RequestInit) => Effect.promise(() => request(`${url}${path}`, init))
-      const { election } = yield* AgentBlocks
+      const { election } = yield* AgentServices
       for (const path of ["/health/startup", ...(election === undefined ? [] : ["/leader"])])
         yield* send(path).pipe(
           Effect.filterOrFail(({ status }) => status === 200),

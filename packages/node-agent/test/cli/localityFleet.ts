@@ -7,12 +7,11 @@ import { Console, Context, Effect, Exit, Layer, Metric, Random, References, Scop
 import { CliConfig, Command } from "effect/cli"
 import { TestClock } from "effect/testing"
 
-import { AgentBlocks } from "../../src/AgentBlocks.ts"
-import { configFrom } from "../../src/AgentConfig.ts"
+import { type AgentParts, AgentServices, builtInAgent } from "../builtInAgent.ts"
+import { configFrom } from "../AgentConfig.ts"
 import { ApiServer } from "../../src/api/ApiServer.ts"
 import { builtIns } from "../../src/cli/options.ts"
 import { StopSignal } from "../../src/cli/StopSignal.ts"
-import { type AgentParts, layerWithBlocks } from "../../src/compat/Agent.ts"
 import type { Runtime } from "../../src/Feature.ts"
 import { coterie } from "../../src/main.ts"
 
@@ -56,8 +55,8 @@ export interface Ran {
 /** A running fleet. */
 export interface Fleet {
   readonly world: InMemoryGroups["Service"]
-  readonly blocks: (node: string) => AgentBlocks["Service"]
-  readonly services: (node: string) => Context.Context<AgentBlocks | ApiServer | Runtime>
+  readonly agentAt: (node: string) => AgentServices["Service"]
+  readonly services: (node: string) => Context.Context<AgentServices | ApiServer | Runtime>
   readonly url: (node: string) => string
   readonly stop: (node: string) => Effect.Effect<void>
   /** Lets so many looks of every agent pass. */
@@ -86,7 +85,7 @@ export const startFleet = Effect.fnUntraced(
     const agents = new Map<
       string,
       {
-        readonly context: Context.Context<AgentBlocks | ApiServer | Runtime>
+        readonly context: Context.Context<AgentServices | ApiServer | Runtime>
         readonly scope: Scope.Closeable
       }
     >()
@@ -121,7 +120,7 @@ export const startFleet = Effect.fnUntraced(
       }
       const scope = yield* Scope.fork(fleetScope)
       const context = yield* Layer.buildWithScope(
-        layerWithBlocks(parts).pipe(Layer.provide(Layer.succeed(Metric.MetricRegistry, new Map()))),
+        builtInAgent(parts).pipe(Layer.provide(Layer.succeed(Metric.MetricRegistry, new Map()))),
         scope
       )
       agents.set(node, { context, scope })
@@ -133,7 +132,7 @@ export const startFleet = Effect.fnUntraced(
     }
     return {
       world,
-      blocks: (node) => Context.get(at(node).context, AgentBlocks),
+      agentAt: (node) => Context.get(at(node).context, AgentServices),
       services: (node) => at(node).context,
       url: (node) => Context.get(at(node).context, ApiServer).url,
       stop: (node) => Scope.close(at(node).scope, Exit.void),

@@ -2,7 +2,7 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, FileSystem, Redacted } from "effect"
 
-import { AgentConfig, loadConfig } from "../../src/AgentConfig.ts"
+import { AgentConfig, loadConfig } from "../AgentConfig.ts"
 import { describeConfig } from "../../src/config/describeConfig.ts"
 import { valkeyEngine } from "../../src/engines/valkey/config.ts"
 import { valkeyOptions } from "../../src/features/slots/balance/valkeyOptions.ts"

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
-import { AgentConfig } from "../../src/AgentConfig.ts"
+import { AgentConfig } from "../AgentConfig.ts"
 import { describeConfig } from "../../src/config/describeConfig.ts"
 import { load } from "./problems.ts"
 

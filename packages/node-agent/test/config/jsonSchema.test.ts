@@ -6,7 +6,7 @@ import { expect, it } from "vitest"
 import { parse } from "yaml"
 
 import { jsonSchemaText } from "../../src/config/jsonSchema.ts"
-import { AgentConfig } from "../../src/index.ts"
+import { AgentConfig } from "../AgentConfig.ts"
 
 const schema = JSON.parse(jsonSchemaText(AgentConfig)) as { properties: Record<string, unknown> }
 const validate = new Ajv({ allowUnionTypes: true, allErrors: true }).compile(schema)

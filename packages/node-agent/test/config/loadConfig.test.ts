@@ -2,7 +2,7 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, Redacted } from "effect"
 
-import { loadConfig } from "../../src/AgentConfig.ts"
+import { loadConfig } from "../AgentConfig.ts"
 import { load, problemsOf } from "./problems.ts"
 
 /** What is written, and every line that the operator gets for it. */

@@ -2,7 +2,7 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Effect, FileSystem } from "effect"
 
-import { loadConfig } from "../../src/AgentConfig.ts"
+import { loadConfig } from "../AgentConfig.ts"
 
 /** Writes the text to a private file and loads it; `$` stands for the file's path in what comes back. */
 export const load = (text: string | Uint8Array, environment: Readonly<Record<string, string>> = {}, mode = 0o600) =>

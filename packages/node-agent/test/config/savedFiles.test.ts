@@ -6,7 +6,7 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, FileSystem, Redacted } from "effect"
 
-import { AgentConfig, loadConfig } from "../../src/AgentConfig.ts"
+import { AgentConfig, loadConfig } from "../AgentConfig.ts"
 import { secretFileNotices } from "../../src/config/checks/secretFileNotices.ts"
 import { describeConfig } from "../../src/config/describeConfig.ts"
 import { readArmoured } from "../../src/config/files/readArmoured.ts"

@@ -1,7 +1,7 @@
 import { Effect } from "effect"
 import { expect, it } from "vitest"
 
-import { configFrom } from "../../src/AgentConfig.ts"
+import { configFrom } from "../AgentConfig.ts"
 
 const read = (more) => Effect.runPromise(configFrom({ cluster: "c", node: { id: "n1" }, ...more }))
 

@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
 import { manyVotersNotice } from "../../src/config/voters.ts"
-import { configFrom } from "../../src/index.ts"
+import { configFrom } from "../AgentConfig.ts"
 
 const noticeOf = (count: number, election: object = {}) => {
   const peers = Array.from({ length: count }, (_, index) => ({

@@ -58,7 +58,6 @@ const concepts = {
     "Operators' decisions": /^overrides\//,
     Replicas: /^replicas|^engines\/members\//,
     "Valkey and Redis": /^engines\/valkey\//,
-    "The simpler planner `nodedbCompat`": /^compat\//,
     Testing: /^test|^shards\/memory\//
   },
   "node-agent": {
@@ -69,7 +68,7 @@ const concepts = {
     Configuration: /^config\//,
     "Routes, commands and tables": /^(api|cli|tables)\//,
     Engines: /^runtime\/engines\//,
-    "The bundled agent": /^compat\/|^Agent/
+    "The API's client": /^AgentApi/
   }
 }
 

@@ -2,9 +2,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, References, Schedule, Scope } from "effect"
 
-import { AgentBlocks } from "../../src/AgentBlocks.ts"
-import { configFrom } from "../../src/AgentConfig.ts"
-import { Agent } from "../../src/compat/Agent.ts"
+import { AgentServices, builtInAgent } from "../builtInAgent.ts"
+import { configFrom } from "../AgentConfig.ts"
 import { Health } from "../../src/Health.ts"
 import { isDraining } from "../../src/runtime/cluster/memberLabels.ts"
 import { drain } from "../../src/runtime/drain.ts"
@@ -28,8 +27,8 @@ const startThree = Effect.gen(function* () {
         drain: { readinessDelay: "500ms" }
       })
       const scope = yield* Effect.acquireRelease(Scope.make(), (made) => Scope.close(made, Exit.void))
-      const context = yield* Layer.buildWithScope(Agent.layer(config), scope)
-      const { election, membership } = Context.get(context, AgentBlocks)
+      const context = yield* Layer.buildWithScope(builtInAgent({ config }), scope)
+      const { election, membership } = Context.get(context, AgentServices)
       if (election === undefined) return yield* Effect.die("an agent without an election")
       return { context, election, membership, scope }
     })

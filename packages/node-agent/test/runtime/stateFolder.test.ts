@@ -4,8 +4,8 @@ import { join } from "node:path"
 import { assert, describe, it } from "@effect/vitest"
 import { ConfigProvider, Effect, Layer, References } from "effect"
 
-import { configFrom } from "../../src/AgentConfig.ts"
-import { Agent } from "../../src/compat/Agent.ts"
+import { configFrom } from "../AgentConfig.ts"
+import { builtInAgent } from "../builtInAgent.ts"
 import { earlierState, openStateFolder } from "../../src/runtime/stateFolder.ts"
 import { temporaryFolder } from "../temporaryFolder.ts"
 
@@ -86,7 +86,7 @@ describe("the state folder of a node", () => {
           peer: { listen: "127.0.0.1:0" }
         })
       )
-      const { key, message } = yield* Effect.flip(Layer.build(Agent.layer(config)))
+      const { key, message } = yield* Effect.flip(Layer.build(builtInAgent({ config })))
       assert.strictEqual(key, "node.stateFolder")
       assert.include(message, join(folder, "promise.json"))
       assert.include(message, 'write {"promised": N} into it')

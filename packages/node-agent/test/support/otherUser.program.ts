@@ -3,7 +3,7 @@ import { readFile } from "node:fs/promises"
 
 import { Console, Effect, Layer, Logger, type Scope } from "effect"
 
-import { configFrom } from "../../src/AgentConfig.ts"
+import { configFrom } from "../AgentConfig.ts"
 import { AgentFailed } from "../../src/AgentFailed.ts"
 import { endProcess, isAlive } from "../../src/features/processHost/processes.ts"
 import { tryTo } from "../../src/runtime/replicaFailure.ts"

@@ -33,8 +33,7 @@ const ReplayText = Schema.fromJsonString(
         limit: Schema.optionalKey(Numbers),
         domains: Schema.optionalKey(Strings),
         attributes: Schema.optionalKey(Strings),
-        cpu: Schema.optionalKey(Schema.NullOr(Schema.Finite)),
-        score: Schema.optionalKey(Schema.Finite)
+        cpu: Schema.optionalKey(Schema.NullOr(Schema.Finite))
       })
     ),
     shards: Schema.Struct({

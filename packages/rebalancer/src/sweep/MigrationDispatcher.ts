@@ -1,9 +1,7 @@
 /** The migration dispatcher port, which carries out planned moves. */
 import { NodeId } from "@coterie/membership"
-import { Context, Effect, Layer, Schema } from "effect"
+import { Context, type Effect, Schema } from "effect"
 
-import { ControlStore, updateControlState } from "../compat/nodedb/ControlStore.ts"
-import { applyMove } from "../compat/nodedb/core/controlState.ts"
 
 /** A decision to move the leader of a shard's group to another node. */
 export const PlannedMove = Schema.Struct({
@@ -71,24 +69,4 @@ export class MigrationDispatcher extends Context.Service<
     dropReplica?(change: ReplicaChange): Effect.Effect<void, Error>
   }
 >()("@coterie/rebalancer/MigrationDispatcher") {
-  /** Changes the routing table in the control store and nothing else, for groups whose engine follows that table. */
-  static readonly layerControlStore: Layer.Layer<MigrationDispatcher, never, ControlStore> = Layer.effect(
-    MigrationDispatcher,
-    Effect.map(ControlStore, (store) => ({
-      dispatch: Effect.fn("MigrationDispatcher.dispatch")((move) =>
-        changeRouting(move).pipe(Effect.provideService(ControlStore, store))
-      )
-    }))
-  )
 }
-
-const changeRouting = (move: PlannedMove): Effect.Effect<void, DispatchFailed, ControlStore> =>
-  updateControlState((state) => {
-    const outcome = applyMove(state, move)
-    return outcome._tag === "Applied"
-      ? Effect.succeed(outcome.state)
-      : Effect.fail(new DispatchFailed({ move, detail: outcome.reason }))
-  }).pipe(
-    Effect.catchTag("ControlStoreError", (error) => Effect.fail(new DispatchFailed({ move, detail: error.message }))),
-    Effect.asVoid
-  )

@@ -12,17 +12,11 @@ export const SkipReason = Schema.TaggedUnion({
   metricsUnavailable: { detail: Schema.String },
   /** A node's cpu is above the threshold; moving load costs cpu. */
   backpressure: { node: NodeId, cpu: Schema.Finite, threshold: Schema.Finite },
-  /** Topology and routing could not be read. */
-  controlStoreUnavailable: { detail: Schema.String },
-  /** Fewer than two nodes reported their load. */
-  tooFewNodes: { nodes: Schema.Int },
-  /** The scores of these nodes are not numbers to compare. */
-  unscorable: { nodes: Schema.Array(NodeId) },
   /** No node carries load. */
   idle: {},
-  /** Scores are no further apart than allowed. */
+  /** The nodes' loads are no further apart than allowed. */
   balanced: { spread: Schema.Finite, allowed: Schema.Finite },
-  /** No active node is below the mean. */
+  /** No node may take a shard. */
   noEligibleTarget: {},
   /** Nothing that may move would improve anything; the planner may say why. */
   nothingToMove: { detail: Schema.optionalKey(Schema.String) }
@@ -67,9 +61,6 @@ export const explainSkip = (reason: SkipReason): string =>
     electing: ({ detail, group }) => `group ${group}: ${detail}`,
     metricsUnavailable: ({ detail }) => detail,
     backpressure: ({ cpu, node, threshold }) => `node ${node} runs at ${percent(cpu)} cpu, above ${percent(threshold)}`,
-    controlStoreUnavailable: ({ detail }) => detail,
-    tooFewNodes: ({ nodes }) => `${nodes} nodes reported their load, at least 2 are needed`,
-    unscorable: ({ nodes }) => `the scores of ${nodes.join(", ")} are not finite numbers`,
     idle: () => "no node carries load",
     balanced: ({ allowed, spread }) => `scores are ${spread.toFixed(1)} apart, up to ${allowed.toFixed(1)} is balanced`,
     noEligibleTarget: () => "no active node is below the mean",

@@ -195,8 +195,11 @@ const dispatchWithinLimits = (
   return { ...dispatching(steps), isRepairing }
 }
 
-const findPressure = Effect.fnUntraced(function* (snapshot: ClusterSnapshot, threshold: number) {
-  if (threshold === Infinity) return undefined
+const defaultBackpressureCpu = 0.8
+
+const findPressure = Effect.fnUntraced(function* (snapshot: ClusterSnapshot, threshold: number | undefined) {
+  // A node whose shards use much CPU is the one to relieve, so their load holds moves back only if the user asks.
+  if (threshold === undefined) return findBusyNode(snapshot, defaultBackpressureCpu, false)
   const hasShardCpu = snapshot.dimensions.includes("cpu") && (yield* Placement).isCpuRelative !== true
   const unknown = hasShardCpu
     ? undefined

@@ -10,7 +10,6 @@ import type { SkipReason } from "./SweepDecision.ts"
 /** Errors that the loop counts; a sweep held back by a busy node counts as one. */
 export type RebalancerErrorKind =
   | "backpressure"
-  | "control_store"
   | "defect"
   | "dispatch"
   | "metrics_snapshot"

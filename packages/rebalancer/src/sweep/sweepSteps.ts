@@ -1,11 +1,7 @@
-/**
- * The steps that all sweeps share, whatever they read the cluster from: check the election gate, plan, and report a
- * failure.
- */
+/** The steps of a sweep: check the election gate, plan, and report a failure. */
 import { logSeldom } from "@coterie/membership/logSeldom"
 import { Effect } from "effect"
 
-import type { LoadPlan } from "../compat/nodedb/core/loadPlan.ts"
 import { Planner } from "../Planner.ts"
 import { emptyFirst } from "../planner/core/emptyFirst.ts"
 import type { DecidedPlan } from "../planner/core/explain/explain.ts"
@@ -24,8 +20,6 @@ export interface SweepOutcome {
    * cut off the same kind.
    */
   readonly steps?: ReadonlyArray<Step>
-  /** Only for a sweep over the control store. */
-  readonly plan?: LoadPlan
   readonly decided?: DecidedPlan
   /** Whether further repairs may be waiting for these steps to end. */
   readonly isRepairing?: boolean

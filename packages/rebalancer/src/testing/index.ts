@@ -1,6 +1,5 @@
-export { controlStoreContract } from "./controlStoreContract.ts"
 export { decisionsContract } from "./decisionsContract.ts"
-export { dispatchState, makeDispatcherContract, migrationDispatcherContract } from "./migrationDispatcherContract.ts"
+export { makeDispatcherContract, migrationDispatcherContract } from "./migrationDispatcherContract.ts"
 export { layerRecordingDispatcher } from "./recordingDispatcher.ts"
 export { plannerContract } from "./plannerContract.ts"
 export { shardDirectoryContract } from "./shardDirectoryContract.ts"

@@ -1,19 +1,11 @@
-/** What every migration dispatcher does; run each case against a fresh cluster in the state of `dispatchState`. */
+/**
+ * What every migration dispatcher does. Run each case against a fresh cluster of the nodes 1, 2 and 3, with shard 0 on
+ * node 1 and shard 1 on node 2.
+ */
 import { type ContractCase, expect } from "@coterie/membership/testing"
 import { Cause, Effect, Exit } from "effect"
 
-import type { ControlState } from "../compat/nodedb/core/controlState.ts"
-import { uniformRouting } from "../compat/nodedb/core/routing.ts"
-import { activeTopology } from "../compat/nodedb/core/topology.ts"
 import { MigrationDispatcher, type PlannedMove } from "../sweep/MigrationDispatcher.ts"
-
-const nodes = ["1", "2", "3"]
-
-/** The cluster that the contract moves groups of: nodes 1, 2 and 3, each with one replica of the group of its number. */
-export const dispatchState: ControlState = {
-  topology: activeTopology(nodes.map((id) => ({ id, address: `${id}.example:7480` }))),
-  routing: uniformRouting({ groups: nodes.length, nodes, replicationFactor: 1 })
-}
 
 const move: PlannedMove = { shard: 0, source: "1", target: "2", group: 1 }
 const otherMove: PlannedMove = { shard: 1, source: "2", target: "3", group: 2 }

@@ -3,11 +3,9 @@ import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, Layer, Ref } from "effect"
 import { TestClock } from "effect/testing"
 
-import { putNode } from "../../src/compat/nodedb/core/topology.ts"
-import { layerKickOnMembershipChange, Rebalancer, RebalancerOptions, updateControlState } from "../../src/index.ts"
-import { load } from "../support/loads.ts"
+import { layerKickOnMembershipChange, Rebalancer, RebalancerOptions } from "../../src/index.ts"
 import { makeMembership } from "../support/membership.ts"
-import { makeWorld } from "../support/world.ts"
+import { balanced, clusterOf, makeWorld } from "../support/world.ts"
 
 const countKicks = Effect.fnUntraced(function* (
   transitions: ReadonlyArray<readonly [string, MemberState]>,
@@ -80,9 +78,8 @@ describe("the kick hook", () => {
 describe("an elastic cluster", () => {
   it.effect("gives a fourth node load within 3 s of its arrival, with an interval of 300 s", () =>
     Effect.gen(function* () {
-      const evenlyBusy = ["1", "2", "3"].map((node) => load(node, { queriesPerSecond: 100 }))
       const { context, dispatched, rebalancer, snapshot } = yield* makeWorld({
-        loads: evenlyBusy,
+        cluster: balanced,
         options: { interval: Duration.seconds(300) }
       })
       const membership = yield* makeMembership({ "1": "alive", "2": "alive", "3": "alive" })
@@ -95,11 +92,7 @@ describe("an elastic cluster", () => {
       yield* TestClock.adjust("10 seconds")
       assert.deepStrictEqual(yield* rebalancer.recent, [])
 
-      const fourth = { id: "4", address: "4.example:7480", state: "active" } as const
-      yield* updateControlState((state) =>
-        Effect.succeed({ ...state, topology: putNode(state.topology, fourth) })
-      ).pipe(Effect.provide(context))
-      yield* Ref.set(snapshot, Effect.succeed([...evenlyBusy, load("4")]))
+      yield* Ref.set(snapshot, Effect.succeed(clusterOf("111222333", [0, 0, 0, 0])))
       yield* membership.become("4", "alive")
       yield* TestClock.adjust("3 seconds")
 

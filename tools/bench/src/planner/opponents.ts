@@ -1,20 +1,35 @@
 /** Other ways to decide which shards move, for comparison; each was written from its published rule. */
 import type { ClusterSnapshot, ShardMove } from "@coterie/rebalancer"
-import { planSnapshot } from "@coterie/rebalancer/-/src/compat/nodedb/core/planSnapshot.ts"
 
 import { fullnessOf } from "./clusterState.ts"
 
 /** Decides at most `maxMoves` moves; asked again until it has none or its moves are used up. */
 export type Opponent = (snapshot: ClusterSnapshot, maxMoves: number) => ReadonlyArray<ShardMove>
 
-/** The load planner of `nodedbCompat`: one number per node, round robin over cold nodes. */
-const nodedbCompat: Opponent = (snapshot, maxMoves) => {
-  const ratios = fullnessOf(snapshot)
-  const nodes = snapshot.nodes.map((node, index) =>
-    Object.assign({}, node, { score: ratios[index]?.reduce((sum, ratio) => sum + ratio, 0) ?? 0 })
-  )
-  const options = { imbalanceThresholdPercent: 20, maxMovesPerGroup: 1, maxMovesTotal: maxMoves }
-  return planSnapshot({ ...snapshot, nodes }, options).moves
+/**
+ * One score for each node. Once the scores are over 20 % of their mean apart, the nodes above the mean give shards to
+ * those below it, round robin. The rule does not ask whether a move helps.
+ */
+const byScore: Opponent = (snapshot, maxMoves) => {
+  const { nodes, shards } = snapshot
+  const scores = fullnessOf(snapshot).map((ratios) => ratios.reduce((sum, ratio) => sum + ratio, 0))
+  const mean = scores.reduce((sum, score) => sum + score, 0) / scores.length
+  if (Math.max(...scores) - Math.min(...scores) <= 0.2 * mean) return []
+  const coldestFirst = nodes
+    .map(({ id }, node) => ({ id, node, score: scores[node] ?? 0 }))
+    .toSorted((a, b) => a.score - b.score)
+  const cold = coldestFirst.filter(({ score }) => score < mean)
+  const led = Map.groupBy(Array(shards.count).keys(), (shard) => shards.replicas[shard * shards.copies])
+  return coldestFirst
+    .filter(({ score }) => score > mean)
+    .toReversed()
+    .flatMap(({ id, node }) => (led.get(node) ?? []).map((shard) => ({ shard, from: id })))
+    .slice(0, maxMoves)
+    .map(({ from, shard }, index) => {
+      const { id: to = "", node = -1 } = cold[index % cold.length] ?? {}
+      const hasCopy = shards.replicas.subarray(shard * shards.copies, (shard + 1) * shards.copies).includes(node)
+      return { shard, kind: hasCopy ? "leader" : "replica", from, to, cause: "balance" }
+    })
 }
 
 /**
@@ -46,7 +61,7 @@ const byCount =
 
 /** Every opponent by its name. */
 export const opponents: Readonly<Record<string, Opponent>> = {
-  nodedbCompat,
+  "one score for each node": byScore,
   "equal counts": byCount(0, false),
   "redis-cli --cluster rebalance": byCount(0.02, true)
 }

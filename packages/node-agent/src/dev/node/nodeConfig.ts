@@ -7,8 +7,9 @@ import { HttpTransport } from "@coterie/membership/transport/http"
 import { UdpTransport } from "@coterie/membership/transport/udp"
 import { Duration, Effect, Layer, Schema } from "effect"
 
-import { AgentConfig } from "../../AgentConfig.ts"
 import { AgentFailed } from "../../AgentFailed.ts"
+import { type ConfigOf, configSchema } from "../../config/configSchema.ts"
+import { builtInFeatures } from "../../features/builtIn.ts"
 import type { GivenTransports } from "../../runtime/cluster/startCluster.ts"
 import { EmbeddedGroup } from "../EmbeddedGroup.ts"
 import { layerDelayed } from "../Latency.ts"
@@ -17,6 +18,8 @@ import { layerDelayedSwim } from "./delayedSwim.ts"
 
 /** The parameters that a node gets at its start. */
 export type StartNode = Extract<NodeCommand, { _tag: "Start" }>
+
+type AgentConfig = ConfigOf<(typeof builtInFeatures)[number]>
 
 const host = "127.0.0.1"
 
@@ -44,7 +47,7 @@ export const agentConfig = (start: StartNode): Effect.Effect<AgentConfig, AgentF
     api: { ops: authority(opsPort) },
     drain: { readinessDelay: "0s" }
   }
-  return Schema.decodeUnknownEffect(AgentConfig)(input).pipe(
+  return Schema.decodeUnknownEffect(configSchema(builtInFeatures))(input).pipe(
     Effect.mapError(({ message }) => new AgentFailed({ key: "dev", detail: message }))
   )
 }

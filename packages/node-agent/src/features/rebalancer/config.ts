@@ -17,7 +17,7 @@ export const rebalancerKeys = {
   ),
   backpressureCpu: optional(
     percentUpTo(100),
-    "Valkey Cluster: no slots move to a primary whose main thread is busier than this; default 80%. Your own shards: while a node's CPU in the snapshot exceeds this, shards move only to empty a node; default: no limit."
+    "Valkey Cluster: no slots move to a primary whose main thread is busier than this. Your own shards: while a node's CPU in the snapshot exceeds this, shards move only to empty a node. Default 80%."
   )
 }
 

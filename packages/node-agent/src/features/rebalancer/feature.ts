@@ -1,22 +1,15 @@
 /** Rebalances shards that the user's own code reads and moves. */
 import type { LeaderLease } from "@coterie/election"
-import type { ControlStore, LoadMetrics, MigrationDispatcher } from "@coterie/rebalancer"
+import type { MigrationDispatcher } from "@coterie/rebalancer"
 import { Effect, Layer } from "effect"
 
 import type { AgentFailed } from "../../AgentFailed.ts"
 import { defineFeature, type Runtime } from "../../Feature.ts"
-import type { ClusterServices } from "../../runtime/cluster/startCluster.ts"
 import type { Overrides } from "../drain/Overrides.ts"
 import type { Workloads } from "../drain/Workloads.ts"
 import { rebalanceCommand } from "./commands.ts"
 import { rebalancerKeys } from "./config.ts"
 import { rebalancerStatus } from "./status.ts"
-
-/** The services that a program gives to the feature `rebalancer` in code. */
-export interface RebalancerParts {
-  /** The ports of the rule `nodedbCompat`, which then runs on the elected node when `rebalancer.enabled` is set. */
-  readonly rebalancing?: Layer.Layer<ControlStore | LoadMetrics | MigrationDispatcher, AgentFailed, ClusterServices>
-}
 
 /**
  * Adds `coterie rebalance` and the key `rebalancer.enabled`. Needs `drain`, and an earlier feature that provides
@@ -30,11 +23,10 @@ export const rebalancer = defineFeature({
   status: [rebalancerStatus],
   rules: async () => (await import("./core/rules.ts")).shardRules,
   layer: async (
-    config,
-    parts: RebalancerParts
+    config
   ): Promise<Layer.Layer<never, AgentFailed, Overrides | Runtime | Workloads>> =>
     config.rebalancer.enabled
-      ? (await import("./layer.ts")).rebalancerLayer(config.rebalancer, parts.rebalancing)
+      ? (await import("./layer.ts")).rebalancerLayer(config.rebalancer)
       : (await import("./offLayer.ts")).offLayer("the rebalancer is off; set rebalancer.enabled: true")
 })
 

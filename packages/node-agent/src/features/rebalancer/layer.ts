@@ -10,31 +10,17 @@ import type { Workloads } from "../drain/Workloads.ts"
 import type { RebalancerConfig } from "./config.ts"
 import { electionGate } from "./electionGate.ts"
 import { serveBalance } from "./handlers.ts"
-import { type CompatPorts, compatPortsOfFeatures, nodedbCompatLayer } from "./nodedbCompatLayer.ts"
 import { FencedDispatcher, givenDispatcher } from "./shards/FencedDispatcher.ts"
 import { makeShardBalance } from "./shards/makeShardBalance.ts"
 import { ShardBalance } from "./shards/ShardBalance.ts"
 import { shardBalancer } from "./shards/shardBalancer.ts"
 import { registerShardWorkloads } from "./shards/shardWorkloads.ts"
 
-type Started = Layer.Layer<never, AgentFailed, Overrides | Runtime | Workloads>
-
-/**
- * Provides `ShardBalance`, or `Rebalancer` over the ports of the older rule. Fails with `AgentFailed` when a port is
- * missing.
- */
+/** Provides `ShardBalance`. Fails with `AgentFailed` when a port is missing. */
 export const rebalancerLayer = (
-  settings: RebalancerConfig["rebalancer"],
-  compatPorts: CompatPorts | undefined
-): Started =>
-  Layer.unwrap(
-    Effect.map(compatPortsOfFeatures, (ofFeatures): Started => {
-      const ports = compatPorts ?? ofFeatures
-      return ports === undefined
-        ? Layer.provide(placementLayer(settings), [givenPorts, electionGate])
-        : nodedbCompatLayer(settings, ports)
-    })
-  )
+  settings: RebalancerConfig["rebalancer"]
+): Layer.Layer<never, AgentFailed, Overrides | Runtime | Workloads> =>
+  Layer.provide(placementLayer(settings), [givenPorts, electionGate])
 
 /** The types cannot ask for the ports, because `coterie` itself lists this feature and has none. */
 const givenPorts = Layer.unwrap(

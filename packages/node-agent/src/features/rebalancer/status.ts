@@ -6,21 +6,18 @@ import { shortDuration } from "../../core/shortDuration.ts"
 import { statusField } from "../../runtime/status/StatusField.ts"
 import { Unit } from "./responses.ts"
 
-/**
- * How often it runs. Except with the rule `nodedbCompat` also its mode, and how many slots or shards the last plan
- * would move.
- */
+/** Its mode, how often it runs, and how many slots or shards the last plan would move. */
 export const rebalancerStatus = statusField({
   name: "rebalancer",
   schema: Schema.Struct({
     intervalMs: Schema.Finite,
-    mode: Schema.optional(Schema.Literals(["advise", "act"])),
+    mode: Schema.Literals(["advise", "act"]),
     wanted: Schema.optional(Schema.Natural),
     unit: Unit
   }),
   line: ({ intervalMs, mode, unit = "slot", wanted }) =>
     [
-      ...(mode === undefined ? [] : [mode]),
+      mode,
       `every ${shortDuration(intervalMs)}`,
       ...(wanted === undefined ? [] : [`${wanted === 0 ? `no ${unit}` : plural(wanted, unit)} should move`])
     ].join(", ")

@@ -28,9 +28,6 @@ import { buildSwim } from "./startSwim.ts"
 /** The services that a layer given in code may depend on. */
 export type ClusterServices = Membership | Heartbeats | PeerCalls
 
-/** @deprecated Use `ClusterServices`. */
-export type Ground = ClusterServices
-
 /** Transports given in code, in place of `peer.listen`. */
 export interface GivenTransports {
   /** Carries heartbeats over HTTP; peers are told `node.advertise`, which it should serve. */

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"
 
-import { type AgentConfig, configFrom } from "../../../src/AgentConfig.ts"
+import { type AgentConfig, configFrom } from "../../AgentConfig.ts"
 
 describe("a configuration in code", () => {
   it.effect.each([

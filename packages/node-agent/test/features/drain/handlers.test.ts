@@ -4,7 +4,7 @@ import { Shards } from "@coterie/rebalancer"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Schedule } from "effect"
 
-import { AgentBlocks } from "../../../src/AgentBlocks.ts"
+import { AgentServices } from "../../builtInAgent.ts"
 import type { NodeDrainReport, OverridesReport } from "../../../src/features/drain/responses.ts"
 import { withAgent } from "../../api/withAgent.ts"
 
@@ -43,7 +43,7 @@ describe("steering the cluster", () => {
   it.live("counts the shards that a program runs which embeds the agent", () =>
     withAgent((send) =>
       Effect.gen(function* () {
-        const { election, membership, reachability } = yield* AgentBlocks
+        const { election, membership, reachability } = yield* AgentServices
         if (election === undefined) return assert.fail("no election")
         yield* Shards.layer({ name: "rooms", shards: 4, run: () => Effect.never }).pipe(
           Layer.provide([

@@ -6,9 +6,9 @@ import { freePorts, withVirtualTime } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Clock, Context, Effect, Layer, Logger } from "effect"
 
-import { configFrom } from "../../../src/AgentConfig.ts"
+import { configFrom } from "../../AgentConfig.ts"
 import { ApiServer } from "../../../src/api/ApiServer.ts"
-import { Agent } from "../../../src/compat/Agent.ts"
+import { builtInAgent } from "../../builtInAgent.ts"
 import { eventually } from "../../swimFleet.ts"
 import { temporaryFolder } from "../../temporaryFolder.ts"
 
@@ -48,7 +48,7 @@ const startBeside = Effect.fnUntraced(function* (port: number) {
   })
   const lines: Array<string> = []
   const logger = Logger.layer([Logger.map(Logger.formatJson, (line) => void lines.push(line))])
-  const { url } = Context.get(yield* Layer.build(Layer.provide(Agent.layerWith({ config }), logger)), ApiServer)
+  const { url } = Context.get(yield* Layer.build(Layer.provide(builtInAgent({ config }), logger)), ApiServer)
   const get = (path: string) =>
     Effect.promise(async () => {
       const response = await fetch(url + path)

@@ -4,7 +4,7 @@ import { withVirtualTime } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Context, Effect, Exit, Layer, References } from "effect"
 
-import { AgentBlocks } from "../../../src/AgentBlocks.ts"
+import { AgentServices } from "../../builtInAgent.ts"
 import { ApiServer } from "../../../src/api/ApiServer.ts"
 import type { CliFailure } from "../../../src/cli/exit.ts"
 import { newSwimKey } from "../../../src/config/sections/swimKey.ts"
@@ -67,7 +67,7 @@ describe("coterie leader GROUP --transfer NODE", () => {
       assert.match((yield* run("n3", "history", "orders")).out, /db2 +db1 /, "at once")
       const sentence = /^db2 leads group orders, which db1 led before: .+ requested it \(disk swap\)$/
       for (const node of ["n1", "n2", "n3", "n4"]) {
-        const { events } = Context.get(at(node), AgentBlocks)
+        const { events } = Context.get(at(node), AgentServices)
         const told = yield* eventually(events.recent({ limit: 1000 }), (all) =>
           all.some((event) => event._tag === "notice" && event.notice === "StoreLeader")
         )
@@ -97,7 +97,7 @@ describe("coterie leader GROUP --transfer NODE", () => {
       const n1 = yield* together(start("n1", settings, { consensusGroups: beside("db1") }))
       const slowly = Layer.unwrap(Effect.as(Effect.sleep("1500 millis"), beside("db2")))
       yield* Effect.forkScoped(together(start("n2", settings, { consensusGroups: slowly })))
-      yield* eventually(Context.get(n1, AgentBlocks).membership.members, ({ length }) => length === 2)
+      yield* eventually(Context.get(n1, AgentServices).membership.members, ({ length }) => length === 2)
       const { url } = Context.get(n1, ApiServer)
       const hands = yield* runCommand(["leader", "orders", "--transfer", "n2", "--endpoint", url])
       assert.match(hands.out, /^leader +db2$/m, JSON.stringify(hands))
@@ -116,7 +116,7 @@ describe("coterie leader GROUP --transfer NODE", () => {
     Effect.gen(function* () {
       const { at, run, world } = yield* startStore({ keys: [newSwimKey()] })
       yield* Context.get(at("n2"), Health).drain
-      const { events } = Context.get(at("n4"), AgentBlocks)
+      const { events } = Context.get(at("n4"), AgentServices)
       yield* eventually(events.recent({ limit: 1000 }), (all) =>
         all.some((event) => event._tag === "notice" && event.reason === "n2 is draining")
       )
@@ -134,7 +134,7 @@ describe("coterie leader GROUP --transfer NODE", () => {
     Effect.gen(function* () {
       const { at, run } = yield* startStore({ keys: [newSwimKey()] }, "leased")
       const decided = (node: string, sentence: RegExp) =>
-        eventually(Context.get(at(node), AgentBlocks).events.recent({ limit: 1000 }), (events) =>
+        eventually(Context.get(at(node), AgentServices).events.recent({ limit: 1000 }), (events) =>
           events.some((event) => event._tag === "notice" && sentence.test(event.reason))
         )
       // Whoever leads the agents writes it down.
@@ -265,7 +265,7 @@ describe("what operators ask about the store", () => {
       )
       const told = Effect.sync(() => text.split('"node":"n1"').length - 1)
       const before = yield* eventually(told, (count) => count > 0)
-      yield* Context.get(at("n1"), AgentBlocks).locality?.evaluateNow ?? Effect.void
+      yield* Context.get(at("n1"), AgentServices).locality?.evaluateNow ?? Effect.void
       yield* eventually(told, (count) => count > before)
     }).pipe(quiet, withVirtualTime)
   )

@@ -7,7 +7,7 @@ import { withVirtualTime } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Context, Effect, Exit, Layer, References, Schema } from "effect"
 
-import { AgentBlocks } from "../../../src/AgentBlocks.ts"
+import { AgentServices } from "../../builtInAgent.ts"
 import { ApiServer } from "../../../src/api/ApiServer.ts"
 import { newSwimKey } from "../../../src/config/sections/swimKey.ts"
 import { runCommand } from "../../cli/localityFleet.ts"
@@ -31,7 +31,7 @@ const startPrograms = Effect.gen(function* () {
     })
   )
   for (const agent of agents) {
-    const { election, membership, reachability } = Context.get(agent, AgentBlocks)
+    const { election, membership, reachability } = Context.get(agent, AgentServices)
     assert.isDefined(election)
     const clusterServices = Layer.mergeAll(
       Layer.succeed(Election, election),

@@ -64,7 +64,7 @@ describe("agents that have a majority and no leader", () => {
     Effect.gen(function* () {
       const fleet = yield* startFleet({ election: { strategy: "quorum" } })
       yield* fleet.looks(1)
-      const blocks = fleet.blocks("far")
+      const blocks = fleet.agentAt("far")
       const stuck = {
         ...(blocks.election ?? assert.fail("no election")),
         changes: Stream.succeed({ leader: undefined, term: 0 })

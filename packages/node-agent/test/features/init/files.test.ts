@@ -9,7 +9,7 @@ import { configText } from "../../../src/features/init/configText.ts"
 import { agentPlaces, type Member } from "../../../src/features/init/core/agentPlaces.ts"
 import { isLocal } from "../../../src/features/init/findMembers.ts"
 import { writeAll } from "../../../src/features/init/writeAll.ts"
-import { configFrom } from "../../../src/index.ts"
+import { configFrom } from "../../AgentConfig.ts"
 import { temporaryFolder } from "../../temporaryFolder.ts"
 
 const member = (name: string, host: string): Member => ({ name, host, url: `http://${host}:4001` })

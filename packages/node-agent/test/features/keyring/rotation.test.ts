@@ -9,10 +9,9 @@ import { makeSwimMemoryNetwork } from "@coterie/membership/testing"
 import { assert, it } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, References, Scope } from "effect"
 
-import { AgentBlocks } from "../../../src/AgentBlocks.ts"
-import { configFrom } from "../../../src/AgentConfig.ts"
+import { AgentServices, builtInAgent } from "../../builtInAgent.ts"
+import { configFrom } from "../../AgentConfig.ts"
 import { ApiServer } from "../../../src/api/ApiServer.ts"
-import { layerWithBlocks } from "../../../src/compat/Agent.ts"
 import { newSwimKey } from "../../../src/config/sections/swimKey.ts"
 import { eventually } from "../../swimFleet.ts"
 import { temporaryFolder } from "../../temporaryFolder.ts"
@@ -45,10 +44,10 @@ it.live("the manual's rounds keep the agents together and end with the new key, 
       })
       const scope = yield* Scope.fork(all)
       const swimTransport = network.layer(`127.0.0.1:${number}`)
-      const agent = yield* Layer.buildWithScope(layerWithBlocks({ config, swimTransport }), scope)
+      const agent = yield* Layer.buildWithScope(builtInAgent({ config, swimTransport }), scope)
       const { url } = Context.get(agent, ApiServer)
       return {
-        rings: Context.get(agent, AgentBlocks).keyring.list,
+        rings: Context.get(agent, AgentServices).keyring.list,
         problems: Effect.promise(
           async () => ((await (await fetch(`${url}/v1/status`)).json()) as { problems: Array<string> }).problems
         ),

@@ -5,10 +5,9 @@ import { freePorts, withVirtualTime } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, References, Scope } from "effect"
 
-import { AgentBlocks } from "../../../src/AgentBlocks.ts"
-import { configFrom } from "../../../src/AgentConfig.ts"
+import { AgentServices, builtInAgent } from "../../builtInAgent.ts"
+import { configFrom } from "../../AgentConfig.ts"
 import { ApiServer } from "../../../src/api/ApiServer.ts"
-import { Agent } from "../../../src/compat/Agent.ts"
 import { newSwimKey } from "../../../src/config/sections/swimKey.ts"
 import { Health } from "../../../src/Health.ts"
 import { runCommand } from "../../cli/localityFleet.ts"
@@ -43,13 +42,13 @@ const makeFleet = Effect.gen(function* () {
     const scope = yield* Scope.fork(all)
     const swimTransport = network.layer(`127.0.0.1:${id.slice(1)}`)
     const agent = yield* Layer.buildWithScope(
-      Agent.layerWith({ config: yield* configOf(id, folder, election), swimTransport }),
+      builtInAgent({ config: yield* configOf(id, folder, election), swimTransport }),
       scope
     )
     return {
       id,
-      leads: Context.get(agent, AgentBlocks).election?.isLeader ?? Effect.succeed(false),
-      term: Effect.map(Context.get(agent, AgentBlocks).election?.leadership ?? Effect.never, ({ term }) => term),
+      leads: Context.get(agent, AgentServices).election?.isLeader ?? Effect.succeed(false),
+      term: Effect.map(Context.get(agent, AgentServices).election?.leadership ?? Effect.never, ({ term }) => term),
       health: Context.get(agent, Health),
       stop: Scope.close(scope, Exit.void),
       run: (line: string) =>

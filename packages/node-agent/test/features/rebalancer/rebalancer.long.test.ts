@@ -11,7 +11,6 @@ import {
   type PlannedMove,
   Planner
 } from "@coterie/rebalancer"
-import { ControlStore, emptyTopology, LoadMetrics, uniformRouting } from "@coterie/rebalancer/nodedbCompat"
 import { freePorts, withVirtualTime } from "@coterie/tools-engines"
 import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { assert, describe, it } from "@effect/vitest"
@@ -316,17 +315,3 @@ describe("the rebalancer over a user's placement", () => {
     })
   )
 })
-
-it.live("the older rule takes its ports from a feature too, and refuses a reload that it would ignore", () =>
-  Effect.gen(function* () {
-    const routing = uniformRouting({ groups: 1, nodes: ["n1"], replicationFactor: 1 })
-    const ports = Layer.mergeAll(
-      LoadMetrics.layerFrom(Effect.succeed([])),
-      Layer.succeed(MigrationDispatcher, { dispatch: () => Effect.void }),
-      ControlStore.layerMemory({ topology: emptyTopology, routing })
-    )
-    const agent = yield* start([drain, defineFeature({ name: "mine", layer: () => ports }), rebalancer], {})
-    assert.match(yield* agent.status, /rebalancer +every 100ms/)
-    assert.include((yield* Effect.flip(agent.reload({ interval: "1s" }))).problems[0], "nodedbCompat")
-  })
-)

@@ -4,14 +4,14 @@ import { ShardLease, Shards } from "@coterie/rebalancer"
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, Exit, Layer, Runtime, Schedule } from "effect"
 
-import { AgentBlocks } from "../../../src/AgentBlocks.ts"
+import { AgentServices } from "../../builtInAgent.ts"
 import { describeCollecting, describeMissing } from "../../../src/features/shards/cli/shards.ts"
 import { withAgent } from "../../api/withAgent.ts"
 import { runCommand } from "../../cli/localityFleet.ts"
 
 /** A program that embeds its agent, and runs shards with it. */
 const joinRooms = Effect.fnUntraced(function* (options: object = {}) {
-  const { config, election, membership, reachability } = yield* AgentBlocks
+  const { config, election, membership, reachability } = yield* AgentServices
   assert.isDefined(election)
   const clusterServices = Layer.mergeAll(
     Layer.succeed(Election, election),

@@ -2,7 +2,7 @@ import { withVirtualTime } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Clock, Context, Duration, Effect, References } from "effect"
 
-import { AgentBlocks } from "../../../src/AgentBlocks.ts"
+import { AgentServices } from "../../builtInAgent.ts"
 import { newSwimKey } from "../../../src/config/sections/swimKey.ts"
 import { Health } from "../../../src/Health.ts"
 import { eventually, makeSwimFleet } from "../../swimFleet.ts"
@@ -31,7 +31,7 @@ describe("on SWIM a node is ready", () => {
       assert.isAtLeast((yield* Clock.currentTimeMillis) - startedMillis, Duration.toMillis(deadAfter))
       const second = yield* start("n2", key)
       yield* eventually(Context.get(second, Health).startup, isReady)
-      const { membership } = Context.get(second, AgentBlocks)
+      const { membership } = Context.get(second, AgentServices)
       assert.lengthOf(yield* membership.members, 2)
     }).pipe(withVirtualTime)
   )
@@ -42,7 +42,7 @@ describe("on SWIM a node is ready", () => {
       yield* start("n1", newSwimKey())
       const lockedOut = yield* start("n3", newSwimKey())
       const { startup, uptime } = Context.get(lockedOut, Health)
-      const { swim } = Context.get(lockedOut, AgentBlocks)
+      const { swim } = Context.get(lockedOut, AgentServices)
       yield* eventually(
         swim?.health ?? Effect.die("no SWIM"),
         ({ lastJoin, phase }) => lastJoin === "refused" && phase === "member"

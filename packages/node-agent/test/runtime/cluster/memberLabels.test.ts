@@ -1,7 +1,7 @@
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 
-import { AgentBlocks } from "../../../src/AgentBlocks.ts"
+import { AgentServices } from "../../builtInAgent.ts"
 import { noServer, serverLabel } from "../../../src/runtime/cluster/core/labels.ts"
 import { setLabel } from "../../../src/runtime/cluster/memberLabels.ts"
 import { withAgent } from "../../api/withAgent.ts"
@@ -16,7 +16,7 @@ for (const [colocated, expected] of [
       withAgent(
         () =>
           Effect.gen(function* () {
-            const { membership } = yield* AgentBlocks
+            const { membership } = yield* AgentServices
             yield* setLabel(membership, serverLabel, "a1")
             assert.strictEqual((yield* membership.members)[0]?.metadata[serverLabel], expected)
           }),

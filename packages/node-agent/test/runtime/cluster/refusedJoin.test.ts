@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Logger } from "effect"
 
-import { AgentBlocks } from "../../../src/AgentBlocks.ts"
+import { AgentServices } from "../../builtInAgent.ts"
 import { newSwimKey } from "../../../src/config/sections/swimKey.ts"
 import type { Status } from "../../../src/runtime/status/Status.ts"
 import { findTroubles } from "../../builtIn.ts"
@@ -14,9 +14,9 @@ const makeFleet = Effect.map(makeSwimFleet, (start) => (id: string, key: string)
 })
 
 /** The notices of a kind that an agent has kept, once there are some. */
-const noticesAt = (agent: Context.Context<AgentBlocks>, kind: string) =>
+const noticesAt = (agent: Context.Context<AgentServices>, kind: string) =>
   eventually(
-    Effect.map(Context.get(agent, AgentBlocks).events.recent({ limit: 100 }), (recent) =>
+    Effect.map(Context.get(agent, AgentServices).events.recent({ limit: 100 }), (recent) =>
       recent.flatMap((event) => (event._tag === "notice" && event.notice === kind ? [event] : []))
     ),
     (found) => found.length > 0

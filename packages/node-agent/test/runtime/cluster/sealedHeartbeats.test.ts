@@ -2,10 +2,9 @@ import { freePorts, withVirtualTime } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, References } from "effect"
 
-import { AgentBlocks } from "../../../src/AgentBlocks.ts"
-import { configFrom } from "../../../src/AgentConfig.ts"
+import { AgentServices, builtInAgent } from "../../builtInAgent.ts"
+import { configFrom } from "../../AgentConfig.ts"
 import { ApiServer } from "../../../src/api/ApiServer.ts"
-import { layerWithBlocks } from "../../../src/compat/Agent.ts"
 import { newSwimKey } from "../../../src/config/sections/swimKey.ts"
 import { findTroubles } from "../../builtIn.ts"
 import { eventually } from "../../swimFleet.ts"
@@ -43,13 +42,13 @@ const startPair = Effect.fnUntraced(function* (trusts: Readonly<Record<(typeof i
       },
       election: { strategy: "none" }
     })
-    const services = yield* Layer.build(layerWithBlocks({ config }))
-    return { ...Context.get(services, AgentBlocks), services, url: Context.get(services, ApiServer).url }
+    const services = yield* Layer.build(builtInAgent({ config }))
+    return { ...Context.get(services, AgentServices), services, url: Context.get(services, ApiServer).url }
   })
   return { n1: yield* start("n1"), n2: yield* start("n2"), peers }
 })
 
-const statesOf = ({ membership }: AgentBlocks["Service"]) =>
+const statesOf = ({ membership }: AgentServices["Service"]) =>
   Effect.map(membership.members, (members) => members.map(({ state }) => state).join(" "))
 
 const quiet = Effect.provideService(References.MinimumLogLevel, "None")

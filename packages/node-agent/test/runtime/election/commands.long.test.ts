@@ -4,11 +4,10 @@ import { withVirtualTime } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Clock, Context, Effect, Exit, Layer, References, type Scope } from "effect"
 
-import { AgentBlocks } from "../../../src/AgentBlocks.ts"
-import { configFrom } from "../../../src/AgentConfig.ts"
+import { AgentServices, builtInAgent } from "../../builtInAgent.ts"
+import { configFrom } from "../../AgentConfig.ts"
 import { ApiServer } from "../../../src/api/ApiServer.ts"
 import type { CliFailure } from "../../../src/cli/exit.ts"
-import { Agent } from "../../../src/compat/Agent.ts"
 import { runCommand } from "../../cli/localityFleet.ts"
 import { eventually, stopTogether } from "../../swimFleet.ts"
 import { temporaryFolder } from "../../temporaryFolder.ts"
@@ -31,13 +30,13 @@ const startAgents = Effect.gen(function* () {
       drain: { readinessDelay: "0s" }
     }).pipe(
       Effect.flatMap((config) =>
-        together(Layer.build(Agent.layerWith({ config, heartbeatTransport: network.layer(address) })))
+        together(Layer.build(builtInAgent({ config, heartbeatTransport: network.layer(address) })))
       )
     )
   )
   const at = (id: string) => agents[ids.indexOf(id)]
   const urlOf = (id: string) => Context.get(at(id), ApiServer).url
-  const leaderships = Effect.forEach(ids, (id) => Context.get(at(id), AgentBlocks).election.leadership)
+  const leaderships = Effect.forEach(ids, (id) => Context.get(at(id), AgentServices).election.leadership)
   return {
     /** What the command prints, its exit code and its error. */
     coterie: (id: string, line: string) =>

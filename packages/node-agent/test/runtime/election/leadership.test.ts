@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
-import { AgentBlocks } from "../../../src/AgentBlocks.ts"
+import { AgentServices } from "../../builtInAgent.ts"
 import { type Answer, withAgent } from "../../api/withAgent.ts"
 
 type Send = (path: string, init?: RequestInit) => Effect.Effect<Answer>
@@ -106,7 +106,7 @@ describe("a handover of a group", () => {
           outcome: "moved",
           leader: "r2"
         })
-        const { events } = yield* AgentBlocks
+        const { events } = yield* AgentServices
         const told = (yield* events.recent({ limit: 100 })).find(
           (event) => event._tag === "notice" && event.notice === "GroupTransfer"
         )

@@ -2,7 +2,7 @@ import { Membership } from "@coterie/membership"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, References, Scope } from "effect"
 
-import { AgentBlocks } from "../../../src/AgentBlocks.ts"
+import { AgentServices } from "../../builtInAgent.ts"
 import { newSwimKey } from "../../../src/config/sections/swimKey.ts"
 import { PeerNetwork } from "../../../src/runtime/cluster/PeerNetwork.ts"
 import { quorumNow } from "../../../src/runtime/election/quorumNow.ts"
@@ -20,7 +20,7 @@ describe("the quorum of the agents", () => {
           membership: { keys, peers, mode: "swim", profile: "local", interval: "20ms", deadAfter: "1m" },
           election: { strategy: "leased" }
         })
-      const blocks = Context.get(yield* agent("n1"), AgentBlocks)
+      const blocks = Context.get(yield* agent("n1"), AgentServices)
       yield* agent("n2")
       const third = yield* Scope.make()
       yield* Effect.provideService(agent("n3"), Scope.Scope, third)

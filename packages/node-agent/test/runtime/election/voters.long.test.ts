@@ -3,9 +3,8 @@ import { withVirtualTime } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, Logger } from "effect"
 
-import { AgentBlocks } from "../../../src/AgentBlocks.ts"
-import { configFrom } from "../../../src/AgentConfig.ts"
-import { Agent } from "../../../src/compat/Agent.ts"
+import { AgentServices, builtInAgent } from "../../builtInAgent.ts"
+import { configFrom } from "../../AgentConfig.ts"
 import { eventually, makeSwimFleet } from "../../swimFleet.ts"
 import { temporaryFolder } from "../../temporaryFolder.ts"
 
@@ -17,7 +16,7 @@ const makeFleet = Effect.map(makeSwimFleet, (start) => (id: string, voters: Read
   const peers = voters.map((voter) => ({ id: voter }))
   const timing = { interval: "100ms", deadAfter: "1s" }
   const started = start(id, { membership: { plaintext: true, peers, ...timing }, election: quickly })
-  return Effect.map(started, Context.get(AgentBlocks))
+  return Effect.map(started, Context.get(AgentServices))
 })
 
 /** The warnings of all agents so far, and how many name something. */
@@ -32,7 +31,7 @@ const makeWarnings = () => {
 }
 
 /** Where the nodes stand as an agent explains it. */
-const standingsAt = ({ election }: AgentBlocks["Service"]) =>
+const standingsAt = ({ election }: AgentServices["Service"]) =>
   Effect.map(election?.explain ?? Effect.die("no election"), ({ members }) =>
     members.map(({ id, reason }) => `${id} ${reason}`).join(", ")
   )
@@ -52,7 +51,7 @@ describe("election.voters", () => {
           election: { ...quickly, voters: ["n2", "n3"] }
         })
         const heartbeatTransport = network.layer(`http://${id}`)
-        const blocks = Context.get(yield* Layer.build(Agent.layerWith({ config, heartbeatTransport })), AgentBlocks)
+        const blocks = Context.get(yield* Layer.build(builtInAgent({ config, heartbeatTransport })), AgentServices)
         return blocks.election ?? (yield* Effect.die("no election"))
       })
       const follower = yield* start("n1")
@@ -72,7 +71,7 @@ describe("election.voters", () => {
           membership: { plaintext: true, peers: [{ id: "n1" }], ...timing },
           election: { ...quickly, voters: ["n2"] }
         })
-        return Context.get(started, AgentBlocks).election ?? (yield* Effect.die("no election"))
+        return Context.get(started, AgentServices).election ?? (yield* Effect.die("no election"))
       })
       const follower = yield* electionAt("n1")
       yield* electionAt("n2")

@@ -5,10 +5,10 @@ import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Fiber, Layer, Metric, References } from "effect"
 import { TestClock } from "effect/testing"
 
-import { layerWithBlocks } from "../../../src/compat/Agent.ts"
+import { builtInAgent } from "../../builtInAgent.ts"
 import { okToStopReport } from "../../../src/features/okToStop/layer.ts"
 import { readNodes } from "../../../src/features/restart/readNodes.ts"
-import { configFrom } from "../../../src/index.ts"
+import { configFrom } from "../../AgentConfig.ts"
 import { diagnose } from "../../../src/runtime/engines/core/diagnose.ts"
 import { mergeReadings, withUncheckedMembers } from "../../../src/runtime/engines/core/mergeReadings.ts"
 import { EngineHealth } from "../../../src/runtime/engines/EngineHealth.ts"
@@ -63,7 +63,7 @@ const startAgents = Effect.fnUntraced(
           election: { strategy: "none" },
           locality: { enabled: false }
         })
-        const agent = layerWithBlocks({
+        const agent = builtInAgent({
           config,
           heartbeatTransport: network.layer(`http://${id}`),
           ...(member !== undefined && {

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
-import { configFrom } from "../../../src/AgentConfig.ts"
+import { configFrom } from "../../AgentConfig.ts"
 import { groups as groupsFeature } from "../../../src/features/groups/feature.ts"
 import { startCluster } from "../../../src/runtime/cluster/startCluster.ts"
 import { openEngines } from "../../../src/runtime/engines/OpenEngines.ts"

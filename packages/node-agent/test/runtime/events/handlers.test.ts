@@ -3,12 +3,12 @@ import { Effect, Stream } from "effect"
 import { FetchHttpClient, HttpClient, HttpClientRequest } from "effect/http"
 import { HttpApiClient } from "effect/http-api"
 
-import { AgentBlocks } from "../../../src/AgentBlocks.ts"
-import { AgentApi } from "../../../src/compat/AgentApi.ts"
+import { AgentServices } from "../../builtInAgent.ts"
+import { AgentApi } from "../../../src/AgentApi.ts"
 import { withAgent } from "../../api/withAgent.ts"
 
 const leaderIs = (leader: string) =>
-  Effect.flatMap(AgentBlocks, ({ events }) => events.record({ _tag: "leader", leader, term: 1 }))
+  Effect.flatMap(AgentServices, ({ events }) => events.record({ _tag: "leader", leader, term: 1 }))
 
 /** The text of a stream of events up to the one that names this leader. */
 const readUntil = async (url: string, leader: string, headers: Record<string, string> = {}): Promise<string> => {

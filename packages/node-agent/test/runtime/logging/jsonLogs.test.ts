@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect } from "effect"
 
-import { configFrom } from "../../../src/AgentConfig.ts"
+import { configFrom } from "../../AgentConfig.ts"
 import { jsonLogs } from "../../../src/runtime/logging/jsonLogs.ts"
 
 /** Runs the effect with logs of the given level and returns the lines as objects. */

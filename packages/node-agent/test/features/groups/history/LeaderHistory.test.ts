@@ -45,9 +45,9 @@ describe("the history of leaders", () => {
 
   it.effect("dates a handover by an agent when it was made, not when it was seen", () =>
     Effect.gen(function* () {
-      const { blocks, looks, run } = yield* startFleet({ locality: eager })
+      const { agentAt, looks, run } = yield* startFleet({ locality: eager })
       yield* looks(3)
-      const decisions = yield* blocks("far").locality?.recent ?? Effect.succeed([])
+      const decisions = yield* agentAt("far").locality?.recent ?? Effect.succeed([])
       const made = decisions.find(({ action }) => action._tag === "Transfer")
       assert.isDefined(made)
       const { out } = yield* run(["history", "db", "--json"])

@@ -10,7 +10,7 @@ const acting = { locality: eager, options: { minRounds: 1, persistenceRounds: 1 
 describe("two agents beside the leader", () => {
   it.effect("are named by every agent, and only one of them decides", () =>
     Effect.gen(function* () {
-      const { blocks, looks, run, world } = yield* startFleet({ ...acting, copied: { n1: "far" } })
+      const { agentAt, looks, run, world } = yield* startFleet({ ...acting, copied: { n1: "far" } })
       yield* TestClock.adjust("5 seconds")
       for (const node of ["far", "n1", "n2"]) {
         const { out } = yield* run(["status"], node)
@@ -21,7 +21,7 @@ describe("two agents beside the leader", () => {
         )
       }
       assert.match((yield* run(["why", "group", "db"], "n1")).out, /the agent beside far decides/)
-      const decided = yield* blocks("n1").locality?.evaluateNow ?? Effect.succeed([])
+      const decided = yield* agentAt("n1").locality?.evaluateNow ?? Effect.succeed([])
       assert.deepInclude(decided[0]?.action, { _tag: "Stay", reason: { _tag: "notLeader", leader: "far" } })
       assert.lengthOf(yield* world.transfers, 0)
       yield* looks(1)

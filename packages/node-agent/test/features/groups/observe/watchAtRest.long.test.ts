@@ -9,8 +9,8 @@ import { assert, it } from "@effect/vitest"
 import { Context, Effect, Exit, Fiber, Layer, Metric, Random, References, Scope } from "effect"
 import { TestClock } from "effect/testing"
 
-import { layerWithBlocks } from "../../../../src/compat/Agent.ts"
-import { AgentBlocks, configFrom } from "../../../../src/index.ts"
+import { AgentServices, builtInAgent } from "../../../builtInAgent.ts"
+import { configFrom } from "../../../AgentConfig.ts"
 import type { Status } from "../../../../src/runtime/status/Status.ts"
 import { findTroubles } from "../../../builtIn.ts"
 import { temporaryFolder } from "../../../temporaryFolder.ts"
@@ -37,7 +37,7 @@ const startFleet = Effect.gen(function* () {
   const world = Context.get(yield* Layer.build(groups), InMemoryGroups)
   const scope = yield* fleetScope
   const sent = { packetsOfLeader: 0 }
-  const agents: Array<AgentBlocks["Service"] & { readonly services: Context.Context<Status> }> = []
+  const agents: Array<AgentServices["Service"] & { readonly services: Context.Context<Status> }> = []
   for (const id of ids) {
     const config = yield* configFrom({
       cluster: "test",
@@ -56,13 +56,13 @@ const startFleet = Effect.gen(function* () {
         }
       })
     )
-    const agent = layerWithBlocks({
+    const agent = builtInAgent({
       config,
       swimTransport: Layer.effect(SwimTransport, counting),
       ...(voters.includes(id) ? { consensusGroups: Layer.succeed(ConsensusGroups, world.at(id)) } : {})
     }).pipe(Layer.provide(Layer.succeed(Metric.MetricRegistry, new Map())))
     const services = yield* Layer.buildWithScope(agent, yield* Scope.fork(scope))
-    agents.push({ ...Context.get(services, AgentBlocks), services })
+    agents.push({ ...Context.get(services, AgentServices), services })
   }
   const allTold = Effect.fnUntraced(function* (text: string) {
     for (const { events, membership } of agents) {

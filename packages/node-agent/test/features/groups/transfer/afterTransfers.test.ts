@@ -26,14 +26,14 @@ describe("right after handovers", () => {
 
   it.effect("an agent that missed the leader in between still names the right ones", () =>
     Effect.gen(function* () {
-      const { blocks, looks, run, world } = yield* startFleet({
+      const { agentAt, looks, run, world } = yield* startFleet({
         locality: { mode: "act" },
         options: { minRounds: 1 }
       })
-      yield* (blocks("far").locality ?? assert.fail()).setStance("paused")
+      yield* (agentAt("far").locality ?? assert.fail()).setStance("paused")
       yield* looks(3)
       yield* run(["leader", "db", "--transfer", "n1"])
-      const { locality, store } = blocks("n1")
+      const { locality, store } = agentAt("n1")
       assert(locality !== undefined && store !== undefined)
       yield* locality.setStance("draining")
       yield* locality.evaluateNow

@@ -194,7 +194,7 @@ const draining = (fleet: Fleet, method: string) =>
   Effect.promise(() => fetch(`${fleet.url("far")}/health/drain`, { method }))
 const leaderOf = ({ world }: Fleet) => Effect.map(world.leadership("db"), ({ leader }) => leader)
 /** The evacuation goes on in the background: waits for it without letting time pass. */
-const settled = (fleet: Fleet) => Effect.suspend(() => fleet.blocks("far").locality?.evaluateNow ?? Effect.succeed([]))
+const settled = (fleet: Fleet) => Effect.suspend(() => fleet.agentAt("far").locality?.evaluateNow ?? Effect.succeed([]))
 
 describe("a drain", () => {
   it.effect("hands the engine's leadership over at once, and takes none until it is cancelled", () =>

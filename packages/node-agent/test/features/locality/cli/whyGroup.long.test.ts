@@ -115,7 +115,7 @@ const cases: Readonly<Record<string, Case>> = {
       TestClock.adjust("2 seconds").pipe(
         Effect.andThen(fleet.world.script("db", { _tag: "Unchanged" })),
         Effect.andThen(post(fleet, "far", "/health/drain")),
-        Effect.andThen(Effect.suspend(() => fleet.blocks("far").locality?.evaluateNow ?? Effect.void))
+        Effect.andThen(Effect.suspend(() => fleet.agentAt("far").locality?.evaluateNow ?? Effect.void))
       ),
     rule: "draining",
     says: ["draining, after the last attempt, 30 s left"]
@@ -140,9 +140,9 @@ const cases: Readonly<Record<string, Case>> = {
   },
   paused: {
     options: acting,
-    before: ({ blocks, looks }) =>
+    before: ({ agentAt, looks }) =>
       Effect.andThen(
-        Effect.suspend(() => blocks("far").locality?.setStance("paused") ?? Effect.void),
+        Effect.suspend(() => agentAt("far").locality?.setStance("paused") ?? Effect.void),
         looks(2)
       ),
     rule: "paused",

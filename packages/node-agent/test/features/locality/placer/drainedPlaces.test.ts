@@ -1,7 +1,7 @@
 import { assert, it } from "@effect/vitest"
 import { Effect, Schedule } from "effect"
 
-import { AgentBlocks } from "../../../../src/AgentBlocks.ts"
+import { AgentServices } from "../../../builtInAgent.ts"
 import { withAgent } from "../../../api/withAgent.ts"
 
 const isDrained = (found: ReadonlyArray<string>) => found.includes("r2 draining")
@@ -9,7 +9,7 @@ const isDrained = (found: ReadonlyArray<string>) => found.includes("r2 draining"
 it.live("a drained node gets no leadership, also when no agent lives beside it", () =>
   withAgent(() =>
     Effect.gen(function* () {
-      const { decisions, locality } = yield* AgentBlocks
+      const { decisions, locality } = yield* AgentServices
       if (decisions === undefined || locality === undefined) return assert.fail("parts are off")
       const obstacles = Effect.andThen(locality.evaluateNow, locality.explain("orders")).pipe(
         Effect.map(({ voters }) => voters.map(({ id, obstacle }) => `${id} ${obstacle}`))

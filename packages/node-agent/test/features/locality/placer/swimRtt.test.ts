@@ -4,9 +4,9 @@ import { withVirtualTime } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, Logger, Schedule } from "effect"
 
-import { configFrom } from "../../../../src/AgentConfig.ts"
+import { configFrom } from "../../../AgentConfig.ts"
 import { ApiServer } from "../../../../src/api/ApiServer.ts"
-import { Agent } from "../../../../src/compat/Agent.ts"
+import { builtInAgent } from "../../../builtInAgent.ts"
 import type { RttReport } from "../../../../src/features/locality/responses.ts"
 import { runCommand } from "../../../cli/localityFleet.ts"
 import { temporaryFolder } from "../../../temporaryFolder.ts"
@@ -44,7 +44,7 @@ const startAgents = Effect.gen(function* () {
       })
       const consensusGroups = InMemoryGroups.layerNode(id).pipe(Layer.provide(Layer.succeedContext(engine)))
       const agent = yield* Layer.build(
-        Agent.layerWith({ config, consensusGroups, swimTransport: network.layer(address(id)) })
+        builtInAgent({ config, consensusGroups, swimTransport: network.layer(address(id)) })
       )
       return Context.get(agent, ApiServer).url
     })

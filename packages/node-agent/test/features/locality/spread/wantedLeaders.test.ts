@@ -44,9 +44,9 @@ describe("a handover by hand to a place that the agents don't prefer", () => {
 describe("where leaders are wanted", () => {
   it.effect("is where operators keep them, else where a balancer puts them", () =>
     Effect.gen(function* () {
-      const { blocks, looks, world } = yield* startFleet(acting)
+      const { agentAt, looks, world } = yield* startFleet(acting)
       yield* looks(3)
-      const { locality } = blocks("n1")
+      const { locality } = agentAt("n1")
       const decisions = yield* Decisions
       const wanted = yield* makeWantedLeaders(locality, decisions)
       yield* decisions.decide({ _tag: "pin", ...pinOf("db"), node: "far" })
@@ -63,8 +63,8 @@ describe("where leaders are wanted", () => {
       const decisions = yield* Decisions
       yield* decisions.decide({ _tag: "pin", ...pinOf(group), node: "far" })
       const groups = { [group]: acting.world.groups.db }
-      const { blocks, looks, world } = yield* startFleet({ ...acting, world: { ...acting.world, groups } })
-      const { locality } = blocks("n1")
+      const { agentAt, looks, world } = yield* startFleet({ ...acting, world: { ...acting.world, groups } })
+      const { locality } = agentAt("n1")
       yield* makeWantedLeaders(locality, decisions)
       yield* looks(6)
       assert.deepInclude((yield* world.transfers)[0], { group, from: "n1", target: "far" })

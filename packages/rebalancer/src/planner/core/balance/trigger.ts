@@ -66,6 +66,3 @@ export const deviations = (layout: Layout, { settle, start }: PlannerSettings): 
 /** How far the cluster is from where balancing ends. */
 export const totalDeviation = (layout: Layout, settings: PlannerSettings): number =>
   deviations(layout, settings).reduce((sum, deviation) => sum + deviation, 0)
-
-/** @deprecated Use `totalDeviation`. */
-export const unease = (layout: Layout, settings: PlannerSettings): number => totalDeviation(layout, settings)

@@ -1,5 +1,15 @@
 /** A plan says what the planner decided, and why. */
-import type { NoPlanReason } from "../../../compat/nodedb/core/loadPlan.ts"
+
+/** Why there is nothing to move; the tags are also metric labels. */
+export type NoPlanReason =
+  /** No node carries load. */
+  | { readonly _tag: "idle" }
+  /** The nodes' loads are no further apart than allowed. */
+  | { readonly _tag: "balanced"; readonly spread: number; readonly allowed: number }
+  /** No node may take a shard. */
+  | { readonly _tag: "noEligibleTarget" }
+  /** No move would improve anything; `detail` says why, if the planner knows. */
+  | { readonly _tag: "nothingToMove"; readonly detail?: string }
 
 /**
  * Why a shard moves: nobody owns it or one of its wanted copies, its node has to be emptied, an operator pinned it, its

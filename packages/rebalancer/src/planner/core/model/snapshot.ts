@@ -37,8 +37,6 @@ export interface SnapshotNode {
    * `backpressureCpu` reads it.
    */
   readonly cpu?: number | undefined
-  /** Only for `nodedbCompat`: the node's whole load as one number. */
-  readonly score?: number | undefined
 }
 
 /** Holds each property of the shards as one array. The shards' ids are 0 to `count - 1`. */

@@ -1,24 +1,21 @@
 import { InMemoryGroups } from "@coterie/election"
 import { makeSwimMemoryNetwork } from "@coterie/membership/testing"
 import { HttpTransport } from "@coterie/membership/transport/http"
-import { ControlStore, emptyTopology, LoadMetrics, MigrationDispatcher, uniformRouting } from "@coterie/rebalancer"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, References, Schedule, Scope } from "effect"
 
-import { AgentBlocks } from "../../src/AgentBlocks.ts"
-import { configFrom } from "../../src/AgentConfig.ts"
-import { Agent, type AgentParts } from "../../src/compat/Agent.ts"
-import { newSwimKey } from "../../src/config/sections/swimKey.ts"
-import { ApiServer, Health } from "../../src/index.ts"
-import { freePorts } from "../e2e/AgentProcess.ts"
-import { temporaryFolder } from "../temporaryFolder.ts"
+import { type AgentParts, AgentServices, builtInAgent } from "./builtInAgent.ts"
+import { configFrom } from "./AgentConfig.ts"
+import { newSwimKey } from "../src/config/sections/swimKey.ts"
+import { freePorts } from "./e2e/AgentProcess.ts"
+import { temporaryFolder } from "./temporaryFolder.ts"
 
 const swimKey = newSwimKey()
 
 type Configuration = Parameters<typeof configFrom>[0]
 
-/** The blocks of an agent with this configuration, for the time of the test. */
-const blocksOf = (configuration: Partial<Configuration>, parts: Omit<AgentParts, "config"> = {}) =>
+/** The services of an agent with this configuration, for the time of the test. */
+const servicesOf = (configuration: Partial<Configuration>, parts: Omit<AgentParts, "config"> = {}) =>
   Effect.gen(function* () {
     const config = yield* Effect.orDie(
       configFrom({
@@ -29,65 +26,39 @@ const blocksOf = (configuration: Partial<Configuration>, parts: Omit<AgentParts,
         ...configuration
       })
     )
-    return Context.get(yield* Layer.build(Agent.layerWith({ config, ...parts })), AgentBlocks)
+    return Context.get(yield* Layer.build(builtInAgent({ config, ...parts })), AgentServices)
   }).pipe(Effect.provideService(References.MinimumLogLevel, "None"))
 
-const failureOf = (...args: Parameters<typeof blocksOf>) => Effect.flip(blocksOf(...args))
+const failureOf = (...args: Parameters<typeof servicesOf>) => Effect.flip(servicesOf(...args))
 
 const engine = InMemoryGroups.layerNode("r1").pipe(
   Layer.provide(InMemoryGroups.layer({ groups: { g: { leader: "r1", voters: ["r1", "r2"] } } }))
 )
 
-const rebalancing = Layer.mergeAll(
-  LoadMetrics.layerFrom(Effect.succeed([])),
-  Layer.succeed(MigrationDispatcher, { dispatch: () => Effect.void })
-).pipe(
-  Layer.provideMerge(
-    ControlStore.layerMemory({
-      topology: emptyTopology,
-      routing: uniformRouting({ groups: 1, nodes: ["n1"], replicationFactor: 1 })
-    })
-  )
-)
-
 describe("an agent has", () => {
   it.live("membership and an election, and no more, unless there is an engine", () =>
     Effect.gen(function* () {
-      const { consensusGroups, election, locality, membership, rebalancer } = yield* blocksOf({})
+      const { consensusGroups, election, locality, membership } = yield* servicesOf({})
       assert.strictEqual(membership.self, "n1")
       assert.isDefined(election)
-      assert.deepStrictEqual([consensusGroups, locality, rebalancer], [undefined, undefined, undefined])
+      assert.deepStrictEqual([consensusGroups, locality], [undefined, undefined])
     })
   )
   it.live("leader locality beside an engine, unless it is off", () =>
     Effect.gen(function* () {
-      const on = yield* blocksOf({ locality: { interval: "3m" } }, { consensusGroups: engine })
+      const on = yield* servicesOf({ locality: { interval: "3m" } }, { consensusGroups: engine })
       assert.strictEqual(on.locality?.options.mode, "advise")
       assert.strictEqual(on.consensusGroups?.engine, "memory")
-      const off = yield* blocksOf({ locality: { enabled: false } }, { consensusGroups: engine })
+      const off = yield* servicesOf({ locality: { enabled: false } }, { consensusGroups: engine })
       assert.isUndefined(off.locality)
     })
   )
   it.live("no election when that is off", () =>
-    Effect.map(blocksOf({ election: { strategy: "none" } }), ({ election }) => assert.isUndefined(election))
-  )
-  it.live("heartbeats when code builds a configuration without a mode of membership", () =>
-    Effect.gen(function* () {
-      const config = yield* configFrom({
-        cluster: "test",
-        node: { id: "n1", stateFolder: yield* temporaryFolder },
-        api: { ops: "127.0.0.1:0" },
-        peer: { listen: "127.0.0.1:0" }
-      })
-      const { mode: _mode, ...membership } = config.membership
-      const built = Object.assign({}, config, { membership })
-      const agent = yield* Layer.build(Agent.layer(built))
-      assert.strictEqual(Context.get(agent, AgentBlocks).config.membership.mode, "heartbeat")
-    }).pipe(Effect.provideService(References.MinimumLogLevel, "None"))
+    Effect.map(servicesOf({ election: { strategy: "none" } }), ({ election }) => assert.isUndefined(election))
   )
   it.live("listed members that are never contacted when membership is static", () =>
     Effect.gen(function* () {
-      const { membership } = yield* blocksOf({
+      const { membership } = yield* servicesOf({
         membership: { mode: "static", peers: [{ id: "n2", address: "http://127.0.0.1:1" }] },
         election: { strategy: "none" }
       })
@@ -106,7 +77,7 @@ describe("an agent has", () => {
       const network = yield* makeSwimMemoryNetwork
       const folder = yield* temporaryFolder
       const start = (id: string) =>
-        blocksOf(
+        servicesOf(
           {
             node: { id, stateFolder: folder },
             membership: { keys: [swimKey], peers: [{ id: "n1", address: "127.0.0.1:1" }] }
@@ -124,12 +95,6 @@ describe("an agent has", () => {
       assert.lengthOf(yield* keyring?.list ?? Effect.succeed([]), 2)
     })
   )
-  it.live("a rebalancer when code gives it something to plan with", () =>
-    Effect.gen(function* () {
-      const { rebalancer } = yield* blocksOf({ rebalancer: { enabled: true, interval: "1h" } }, { rebalancing })
-      assert.isDefined(rebalancer)
-    })
-  )
 })
 
 describe("an agent that stops without a drain", () => {
@@ -143,8 +108,8 @@ describe("an agent that stops without a drain", () => {
       const start = (index: number) =>
         Effect.gen(function* () {
           const scope = yield* Effect.acquireRelease(Scope.make(), (made) => Scope.close(made, Exit.void))
-          const blocks = yield* Effect.provideService(
-            blocksOf({
+          const services = yield* Effect.provideService(
+            servicesOf({
               node: { id: ids[index], stateFolder },
               peer: { listen: `127.0.0.1:${ports[index]}` },
               membership: { interval: "100ms", deadAfter: "20s", peers },
@@ -154,19 +119,19 @@ describe("an agent that stops without a drain", () => {
             Scope.Scope,
             scope
           )
-          return { blocks, scope }
+          return { services, scope }
         })
       const nodes = [yield* start(0), yield* start(1)]
       const whoLeads = Effect.map(
-        Effect.suspend(() => Effect.forEach(nodes, ({ blocks }) => blocks.election.isLeader)),
+        Effect.suspend(() => Effect.forEach(nodes, ({ services }) => services.election.isLeader)),
         (leads) => nodes.find((_, index) => leads[index] === true)
       )
       const old = yield* eventually(whoLeads, (node) => node !== undefined)
       if (old === undefined) return assert.fail("nobody leads")
       // Only now: a bid for the first term waits half a lease for a node that missed it while starting.
       nodes.push(yield* start(2))
-      for (const { blocks } of nodes)
-        yield* eventually(blocks.election.leadership, ({ leader }) => leader !== undefined)
+      for (const { services } of nodes)
+        yield* eventually(services.election.leadership, ({ leader }) => leader !== undefined)
       yield* Scope.close(old.scope, Exit.void)
       assert.notStrictEqual(yield* eventually(whoLeads, (node) => node !== undefined), old)
     })
@@ -178,7 +143,7 @@ const eventually = <A>(look: Effect.Effect<A>, satisfies: (value: A) => boolean)
   Effect.repeat(look, { schedule: Schedule.spaced("10 millis"), until: satisfies })
 
 describe("an agent that cannot start names the key to change:", () => {
-  it.live("a rebalancer without a control store", () =>
+  it.live("a rebalancer without a placement", () =>
     Effect.map(failureOf({ rebalancer: { enabled: true } }), ({ key }) => assert.strictEqual(key, "rebalancer.enabled"))
   )
   it.live("a password file, which only loadConfig reads", () =>
@@ -208,44 +173,5 @@ describe("an agent that cannot start names the key to change:", () => {
       failureOf({ backend: { kind: "rqlite", url: "https://127.0.0.1:4001", tls: { ca: "gone.pem" } } }),
       ({ message }) => assert.strictEqual(message, "backend.tls.ca: gone.pem cannot be read: there is no such file")
     )
-  )
-})
-
-describe("ApiServer.layer, given only AgentBlocks and Health", () => {
-  const secondListener = Effect.fnUntraced(
-    function* (change: Partial<AgentBlocks["Service"]>) {
-      const config = yield* configFrom({
-        cluster: "test",
-        node: { id: "n1" },
-        membership: { mode: "static" },
-        election: { strategy: "none" },
-        api: { ops: "127.0.0.1:0" }
-      })
-      const agent = yield* Layer.build(Agent.layer(config))
-      const second = yield* Layer.build(ApiServer.layer(config)).pipe(
-        Effect.provideService(AgentBlocks, { ...Context.get(agent, AgentBlocks), ...change }),
-        Effect.provideService(Health, Context.get(agent, Health))
-      )
-      const { url } = Context.get(second, ApiServer)
-      assert.notStrictEqual(url, Context.get(agent, ApiServer).url)
-      return (path: string) => Effect.promise(async () => (await fetch(url + path)).text())
-    },
-    Effect.provideService(References.MinimumLogLevel, "None")
-  )
-
-  it.live("serves an agent on a second port", () =>
-    Effect.gen(function* () {
-      const get = yield* secondListener({})
-      assert.include(yield* get("/v1/members"), '"id":"n1"')
-      assert.include(yield* get("/v1/groups"), '"groups/v1"')
-    })
-  )
-
-  it.live("serves the status and the members of blocks that a program made itself", () =>
-    Effect.gen(function* () {
-      const get = yield* secondListener({ routes: undefined })
-      assert.include(yield* get("/v1/members"), '"id":"n1"')
-      assert.include(yield* get("/v1/status"), '"status/v1"')
-    })
   )
 })

@@ -1,24 +1,21 @@
 /** The configuration of an agent with all built-in features. */
 import type { Effect, FileSystem } from "effect"
 
-import type { ConfigInvalid } from "./config/ConfigInvalid.ts"
-import { type ConfigSchema, configSchema } from "./config/configSchema.ts"
-import { configFromCode, type ConfigSources, type LoadedConfig, readConfig } from "./config/loadConfig.ts"
-import type { ConfigInput } from "./config/sources/configInput.ts"
-import { builtInFeatures } from "./features/builtIn.ts"
+import type { ConfigInvalid } from "../src/config/ConfigInvalid.ts"
+import { type ConfigSchema, configSchema } from "../src/config/configSchema.ts"
+import { configFromCode, type ConfigSources, type LoadedConfig, readConfig } from "../src/config/loadConfig.ts"
+import type { ConfigInput } from "../src/config/sources/configInput.ts"
+import { builtInFeatures } from "../src/features/builtIn.ts"
 
 /** Configuration of an agent, defaults filled in. */
 export const AgentConfig: ConfigSchema<(typeof builtInFeatures)[number]> = configSchema(builtInFeatures)
 /** Configuration of an agent, defaults filled in. */
 export type AgentConfig = typeof AgentConfig.Type
 
-/** A valid configuration, and where each of its values was written. */
-export type LoadedAgentConfig = LoadedConfig<AgentConfig>
-
 /** Reads and checks a configuration. Fails with `ConfigInvalid`. */
 export const loadConfig = (
   sources: ConfigSources
-): Effect.Effect<LoadedAgentConfig, ConfigInvalid, FileSystem.FileSystem> => readConfig(AgentConfig, sources)
+): Effect.Effect<LoadedConfig<AgentConfig>, ConfigInvalid, FileSystem.FileSystem> => readConfig(AgentConfig, sources)
 
 /**
  * Checks a configuration that is given in code, written as in YAML; a time may also be any `Duration.Input`. Fills in
