@@ -15,8 +15,8 @@ export interface Leadership {
   /** The leader, or undefined if none is known. */
   readonly leader: NodeId | undefined
   /**
-   * Increases with every new leader. It starts again if all voters lose their state, or the store forgets the lease;
-   * with `QuorumElection`, whenever this node restarts. It is a fencing token only if the strategy says so.
+   * Increases with every new leader. It starts again if all voters lose their state, or the store forgets the lease.
+   * It is a fencing token only if the strategy says so.
    */
   readonly term: number
 }
@@ -107,10 +107,9 @@ export class Election extends Context.Service<
      */
     transfer(to: NodeId): Effect.Effect<void, NotLeading | TransferRefused>
     /**
-     * Whether terms are fencing tokens, so that work under `whileLeader` has a `LeaderLease.token`. Undefined where
-     * that is not known.
+     * Whether terms are fencing tokens, so that work under `whileLeader` has a `LeaderLease.token`.
      */
-    readonly termsFence?: boolean | undefined
+    readonly termsFence: boolean
     /**
      * The longest time without a leader after the leader dies, provided that a majority is in contact. Undefined if the
      * strategy cannot tell.

@@ -105,7 +105,6 @@ export {
   type ScriptedTransfer,
   type TransferRecord
 } from "./engines/InMemoryGroups.ts"
-export { QuorumElection, QuorumElectionOptions } from "./strategies/quorum/QuorumElection.ts"
 export { type LeaderWork, type LeaderWorkOptions, makeLeaderWork } from "./leadership/whileLeader.ts"
 export {
   type ChangeOutcome,

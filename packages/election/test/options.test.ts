@@ -5,7 +5,7 @@ import { Cause, Effect, type Layer, Redacted } from "effect"
 import { layerEtcd as groupsOfEtcd } from "../src/engines/etcd/etcd.ts"
 import { layerNats as groupsOfNats } from "../src/engines/nats/nats.ts"
 import { layerRqlite as groupsOfRqlite } from "../src/engines/rqlite/rqlite.ts"
-import { LeasedQuorumElection, LeaseElection, QuorumElection } from "../src/index.ts"
+import { LeasedQuorumElection, LeaseElection } from "../src/index.ts"
 import { layerEtcd } from "../src/stores/etcd/etcd.ts"
 import { layerPostgres } from "../src/stores/postgres/postgres.ts"
 import { layerRqlite } from "../src/stores/rqlite/rqlite.ts"
@@ -25,7 +25,6 @@ describe("a layer with a wrong option", () => {
       LeasedQuorumElection.layer({ guard: 195 }),
       "LeasedQuorumElection: guard must be at least lease x 2 x drift / (1 + drift), here 196 ms, not 195 ms: two clocks may drift apart by that much"
     ],
-    [QuorumElection.layer({ mode: "lax" as never }), 'QuorumElection: mode must be "exact" | "strict", not "lax"'],
     [layerSqlite({ path: "/nowhere", timeout: 0 }), `store/sqlite: timeout ${none} 0`],
     [
       layerPostgres({ url: Redacted.make("postgres://a:b@127.0.0.1/c"), timeout: "-1 seconds" }),

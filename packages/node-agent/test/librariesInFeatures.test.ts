@@ -12,7 +12,6 @@ import {
   LeaseElection,
   LeaseStore,
   PromiseStore,
-  QuorumElection,
   VotersNote
 } from "@coterie/election"
 import { EngineProbe, HeartbeatRowExchange, LeaderLocality } from "@coterie/locality"
@@ -128,7 +127,6 @@ describe("a layer that the agent runs already", () => {
   )
   for (const [name, features, advice] of [
     ["LeasedQuorumElection", [mine(leased)], "use the service Election"],
-    ["QuorumElection", [mine(QuorumElection.layer())], "use the service Election"],
     ["Reachability", [mine(Reachability.layer())], "use the service Reachability"],
     ["LeaderOverrides", [drain, mine(overrides)], "use its service Overrides"],
     ["LeaderLocality after locality", [drain, groups, locality, mine(placeLeaders)], "either that feature"],

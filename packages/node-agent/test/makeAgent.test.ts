@@ -2,7 +2,7 @@
 import { writeFile } from "node:fs/promises"
 import { join } from "node:path"
 
-import { ConsensusGroups, InMemoryGroups, QuorumElection } from "@coterie/election"
+import { ConsensusGroups, InMemoryGroups, LeaseElection, LeaseStore } from "@coterie/election"
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Duration, Effect, Layer, Redacted, References, Schema } from "effect"
@@ -264,7 +264,7 @@ describe("a feature", () => {
       const mine = defineFeature({
         name: "mine",
         engines: { memory },
-        elections: { smallest: { layer: () => QuorumElection.layer({}) } },
+        elections: { inMemory: { layer: ({ node }) => Layer.provide(LeaseElection.layer({ self: node.id }), LeaseStore.layerMemory) } },
         layer: () =>
           Layer.effectDiscard(
             Workloads.use((workloads) =>
@@ -278,7 +278,7 @@ describe("a feature", () => {
       const custom = makeAgent([drain, groups, mine])
       const config = yield* custom.configFrom({
         ...listeners,
-        election: { strategy: "smallest" },
+        election: { strategy: "inMemory" },
         backend: { kind: "memory", group: "orders" }
       })
       const agent = yield* Layer.build(custom.layer(config))

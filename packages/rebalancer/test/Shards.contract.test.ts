@@ -1,4 +1,4 @@
-import { QuorumElection } from "@coterie/election"
+import { Election } from "@coterie/election"
 import { TestCluster, type TestNodeServices } from "@coterie/election/testing"
 import { HeartbeatMembership } from "@coterie/membership"
 import { makeMemoryNetwork } from "@coterie/membership/testing"
@@ -48,12 +48,12 @@ describe("Shards.layer", () => {
   it.effect("is refused where an election could have two leaders", () =>
     Effect.gen(function* () {
       const network = yield* makeMemoryNetwork
-      const ground = QuorumElection.layer().pipe(
+      const ground = Layer.mock(Election, { self: "a", termsFence: false }).pipe(
         Layer.provideMerge(HeartbeatMembership.layer({ cluster: "test", self: "a", peers: [] })),
         Layer.provide(network.layer("a"))
       )
       const built = yield* Effect.exit(Layer.build(Layer.provide(Shards.layer(space), ground)))
-      assert.include(String(built), "with QuorumElection a shard could run in two processes")
+      assert.include(String(built), "without them, a shard could run in two processes")
     })
   )
 })

@@ -9,7 +9,6 @@ import {
   LeaseElection,
   LeaseStore,
   PromiseStore,
-  QuorumElection,
   SqlitePromiseStore
 } from "@coterie/election"
 import { HeartbeatMembership, StaticMembership, SwimHeartbeats, SwimMembership } from "@coterie/membership"
@@ -53,7 +52,6 @@ const stacks = {
     withShards(Layer.provide(LeasedQuorumElection.layer(), [HeartbeatLeaseTransport.layer, PromiseStore.layerMemory])),
   "shards over a store": (self, store) =>
     withShards(Layer.provide(LeaseElection.layer({ self }), Layer.succeedContext(store))),
-  QuorumElection: () => QuorumElection.layer(),
   "local shards with a slow cleanup": () =>
     Shards.layerLocal({
       name: "rooms",

@@ -8,7 +8,7 @@
     "mode" "swim"
     "seeds" (list (printf "%s.%s.svc:7481" (include "coterie.name" .) .Release.Namespace))
     "keys_file" "/etc/coterie/keys/keys")
-  "election" (dict "strategy" "lease" "store" "kubernetes:")
+  "election" (dict "strategy" "store" "store" "kubernetes:")
   "drain" (dict "deadline" (printf "%ds" (int .Values.stopSeconds)))
 }}
 {{- $config := mustMergeOverwrite (dict "election" (dict "lease" "15s")) (deepCopy $own) (deepCopy (.Values.config | default dict)) }}

@@ -86,7 +86,7 @@ export type MemberStanding = typeof MemberStanding.Type
 
 /** Who leads and why, and where every known member stands, as one node sees it at one moment. */
 export const LeadershipExplanation = Schema.Struct({
-  strategy: Schema.Literals(["quorum", "leasedQuorum", "lease"]),
+  strategy: Schema.Literals(["leasedQuorum", "lease"]),
   /** The node that explains. */
   self: Schema.String,
   /** Absent when this node knows of no leader. */

@@ -8,13 +8,13 @@ import { Effect, Metric } from "effect"
 const metrics = {
   isLeader: Metric.gauge("election_is_leader", { description: "1 while this node leads" }),
   term: Metric.gauge("election_term", {
-    description: "The current term: the last that this node led or, with QuorumElection, has seen"
+    description: "The last term in which this node led"
   }),
   quorum: Metric.gauge("election_quorum", {
-    description: "1 while enough members are alive (QuorumElection), or while the store answers (LeaseElection)"
+    description: "1 while the lease store responds"
   }),
   changes: Metric.counter("election_changes_total", {
-    description: "Changes of this node's leadership, by cause; with QuorumElection, every change of leader",
+    description: "Changes of this node's leadership, by cause",
     incremental: true
   })
 }
@@ -47,8 +47,6 @@ export const makeElectionReporter = (election: string) => {
         election,
         self,
         token: epoch,
-        // The token, by the name that earlier releases logged.
-        epoch,
         cause
       })
     })

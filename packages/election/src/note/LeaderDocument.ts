@@ -93,7 +93,7 @@ const holdNote = Effect.fnUntraced(function* (onText: (text: string) => Effect.E
 
 const make = Effect.fnUntraced(function* <A>({ initial, name, schema }: LeaderDocumentOptions<A>) {
   const election = yield* Election
-  if (election.termsFence === false) {
+  if (!election.termsFence) {
     const detail = "needs an election with fencing tokens, LeasedQuorumElection or LeaseElection"
     return yield* Effect.die(new OptionInvalid({ of: "LeaderDocument", option: "Election", detail }))
   }

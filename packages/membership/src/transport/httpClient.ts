@@ -27,17 +27,10 @@ export interface HttpClientOptions {
     | (ConnectionOptions &
         Partial<TcpNetConnectOpts> &
         Pick<AgentOptions, "maxCachedSessions"> &
-        Pick<RequestOptions, "socketPath"> &
-        IgnoredTlsOptions)
+        Pick<RequestOptions, "socketPath">)
     | undefined
   /** The cluster's keys, from `makeHttpSeal`. With them, the node accepts only encrypted messages. */
   readonly seal?: HttpSeal | undefined
-}
-
-/** Accepted so that programs of earlier releases still compile. Heartbeats use HTTP/1.1. */
-interface IgnoredTlsOptions {
-  readonly allowH2?: boolean
-  readonly preferH2?: boolean
 }
 
 export const defaultPath = "/coterie/heartbeat"

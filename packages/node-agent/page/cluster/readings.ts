@@ -45,7 +45,7 @@ export const useSteering = () => useReading<OverridesReport>("v1/steering/local"
 /** The shards of users' programs. Only an election with fencing tokens coordinates any. */
 export const useShards = (): Reading<ShardsReport> => {
   const { election } = useStatus().data ?? {}
-  const canHave = election?.strategy === "leased" || election?.strategy === "lease"
+  const canHave = election?.strategy === "voters" || election?.strategy === "store"
   return useReading<ShardsReport>(canHave ? "v1/shards" : undefined, 5000)
 }
 

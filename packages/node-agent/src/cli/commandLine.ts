@@ -7,7 +7,7 @@ import { reloadCommand } from "../runtime/reload/commands.ts"
 import { statusCommand } from "../runtime/status/commands.ts"
 import { version as ownVersion } from "../version.ts"
 import { agentCommand, configCommand } from "./commands.ts"
-import { completionCommand, completionsFlag, helpCommand, versionCommand } from "./help/commands.ts"
+import { completionCommand, helpCommand, versionCommand } from "./help/commands.ts"
 import { Version } from "./help/withHelp.ts"
 import { globalOptions } from "./options.ts"
 import type { StopSignal } from "./StopSignal.ts"
@@ -75,7 +75,7 @@ export const commandLine = (
     Command.withDescription(description),
     Command.annotate(Version, version),
     Command.withSubcommands(grouped(commands, byTask)),
-    Command.withGlobalFlags([...globalOptions, completionsFlag(self, features)])
+    Command.withGlobalFlags(globalOptions)
   )
   return root
 }

@@ -7,7 +7,6 @@ import { describeConfig } from "../config/describeConfig.ts"
 import { jsonSchemaText } from "../config/jsonSchema.ts"
 import { type ConfigSources, type LoadedConfig, readConfig } from "../config/loadConfig.ts"
 import type { RuntimeConfig } from "../config/runtimeConfig.ts"
-import { strategyName } from "../config/strategyNames.ts"
 import { manyVotersNotice, noVoteNotice } from "../config/voters.ts"
 import type { Feature } from "../Feature.ts"
 import { CliFailure, exitCode } from "./exit.ts"
@@ -64,15 +63,12 @@ export const showConfig = Effect.fnUntraced(function* (features: ReadonlyArray<F
   yield* printReport(ConfigReport, { schema: "config/v1", values }, (paint) =>
     tableLines(
       ["KEY", "VALUE", "FROM"].map(paint.strong),
-      described.map(({ origin, path, value }) => [path, textOf(path, value), origin])
+      described.map(({ origin, path, value }) => [path, textOf(value), origin])
     )
   )
 })
 
-const textOf = (path: string, value: unknown): string => {
-  if (typeof value !== "string") return JSON.stringify(value)
-  return path === "election.strategy" ? strategyName(value) : value
-}
+const textOf = (value: unknown): string => (typeof value === "string" ? value : JSON.stringify(value))
 
 /** `coterie config schema` */
 export const showSchema = (features: ReadonlyArray<Feature>) =>

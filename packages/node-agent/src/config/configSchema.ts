@@ -24,12 +24,12 @@ type Defaulted<S extends Schema.Top> = ReturnType<typeof withDefault<S>>
 
 type Merged<Union> = Types.UnionToIntersection<Union>
 
-type Strategy<F> = "leased" | "quorum" | "none" | TypesOf<F>["strategy"]
+type Strategy<F> = "voters" | "none" | TypesOf<F>["strategy"]
 
 type SectionsOf<F> = Merged<TypesOf<F>["keys"]> & {
   readonly diagnosis: typeof diagnosisKeys
   readonly election: typeof electionKeys & {
-    readonly strategy: Defaulted<Schema.Codec<Strategy<F>, Strategy<F> | "store" | "voters">>
+    readonly strategy: Defaulted<Schema.Codec<Strategy<F>>>
   }
 }
 

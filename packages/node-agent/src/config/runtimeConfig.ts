@@ -24,7 +24,6 @@ import {
 import { Api } from "./sections/apiSchema.ts"
 import type { Engine } from "./sections/backendSchema.ts"
 import { MembershipSection } from "./sections/membershipSchema.ts"
-import { strategyOf } from "./strategyNames.ts"
 
 /** Three labels are the agent's own. */
 const tagsMax = labelsMax - 3
@@ -76,9 +75,9 @@ const Node = section({
 /** The key `election.strategy`, with these further strategies. */
 export const strategyKey = (further: ReadonlyArray<string>) =>
   withDefault(
-    strategyOf(["leased", "quorum", ...further, "none"]),
+    oneOf("voters", ...further, "none"),
     "voters",
-    "How the agents elect. `voters`: a majority of the voters elects one leader at a time, whose term is a fencing token. `store`: a lease in `election.store` decides instead of voters. `quorum`: the live node with the smallest id leads, without votes or disk, but a network fault can cause two leaders. `none`: no election. `leased` is an alias of `voters`, and `lease` of `store`; JSON output uses the aliases."
+    "How the agents elect. `voters`: a majority of the voters elects one leader at a time, whose term is a fencing token. `store`: a lease in `election.store` decides instead of voters. `none`: no election."
   )
 
 export const electionKeys = {

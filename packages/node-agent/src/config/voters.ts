@@ -13,7 +13,7 @@ export const votersOf = (config: Configured): ReadonlyArray<string> => {
 }
 
 /** Whether any agent may lead, as a store decides who does. The election then has no voters. */
-export const electsByStore = ({ election }: Pick<Configured, "election">): boolean => election.strategy === "lease"
+export const electsByStore = ({ election }: Pick<Configured, "election">): boolean => election.strategy === "store"
 
 /** Whether a member votes, or may lead without votes; by default this node. */
 export const hasVote = (config: Configured, member: string = config.node.id): boolean =>

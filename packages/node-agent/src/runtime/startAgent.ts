@@ -8,7 +8,6 @@ import type { ApiServer } from "../api/ApiServer.ts"
 import { makeRoutes, Routes } from "../api/Routes.ts"
 import { listen } from "../api/server/listen.ts"
 import type { RuntimeConfig } from "../config/runtimeConfig.ts"
-import { withMode } from "../config/sections/membershipSchema.ts"
 import type { Feature, Runtime } from "../Feature.ts"
 import { tableOf } from "../featureTable.ts"
 import { Health } from "../Health.ts"
@@ -40,10 +39,9 @@ import { watchLoops } from "./watchLoops.ts"
 /** An agent with these features. Closing its scope leaves the cluster, without a drain before. */
 export const agentLayer = (
   features: ReadonlyArray<Feature>,
-  given: RuntimeConfig,
+  config: RuntimeConfig,
   parts: GivenTransports
 ): Layer.Layer<ApiServer | Runtime, AgentFailed> => {
-  const config = { ...given, membership: withMode(given.membership) }
   return Layer.mergeAll(listen(config), listenForProbes(config), processMetrics(config)).pipe(
     Layer.provideMerge(Layer.effectContext(startFeatures(features, config, parts))),
     Layer.provideMerge(Layer.effect(EngineHealth, makeEngineHealth)),

@@ -87,7 +87,7 @@ export const reports = {
     problems: ["member n3 is dead", "group users has no leader"],
     membership: { mode: "heartbeat", alive: 2, suspect: 0, dead: 1, left: 0 },
     election: {
-      strategy: "quorum",
+      strategy: "voters",
       leader: "n1",
       isLeader: true,
       term: 3,

@@ -157,8 +157,8 @@ const mistakes: Readonly<Record<string, readonly [string, ReadonlyArray<string>]
     ]
   ],
   "tokens that nobody needs": [
-    "cluster: prod\napi: { tokens_file: tokens, allowRemoteDrain: true }\n",
-    ["$:2:47  api.allowRemoteDrain: cannot be combined with tokens_file: give operators a token with the role operator"]
+    "cluster: prod\napi: { tokens_file: tokens, allowRemoteChanges: true }\n",
+    ["$:2:47  api.allowRemoteChanges: cannot be combined with tokens_file: give operators a token with the role operator"]
   ],
   "a file without tokens": [
     "cluster: prod\napi: { tokens_file: coterie.yaml }\n",
@@ -307,11 +307,11 @@ describe("a right configuration file", () => {
       const alone = yield* load(
         "cluster: prod\nnode: { id: a }\nmembership: { mode: static, peers: [{ id: a, address: http://10.0.0.1:7481 }] }\n"
       )
-      assert.strictEqual(alone.config.election.strategy, "leased")
-      const quorum = yield* load(
-        "cluster: prod\nmembership: { interval: 30s, deadAfter: 2m }\nelection: { strategy: quorum }\n"
+      assert.strictEqual(alone.config.election.strategy, "voters")
+      const none = yield* load(
+        "cluster: prod\nmembership: { interval: 30s, deadAfter: 2m }\nelection: { strategy: none }\n"
       )
-      assert.strictEqual(quorum.config.election.strategy, "quorum")
+      assert.strictEqual(none.config.election.strategy, "none")
     })
   )
   it.effect("names folders relative to its own", () =>

@@ -59,7 +59,7 @@ const ring = (node, keyId) => ({ node, keys: [{ keyId, primary: true }] })
 
 export const agentCases = [
   ["agent.noLeader", { noLeader: { alive: 1, needed: 2, missing: ["n2"] }, running: [] }, "have no leader"],
-  ["agent.twoLeaders", { leaders: ["n2", "n1"], strategy: "quorum" }, "n1 and n2 lead at the same time"],
+  ["agent.twoLeaders", { leaders: ["n2", "n1"] }, "n1 and n2 lead at the same time"],
   ["agent.down", ["n2"], "n2 is dead"],
   ["agent.cannotWrite", [{ agent: "n2", directory: "/state", error: "the disk is full" }], "n2 cannot write"],
   ["agent.voteBlocked", { voter: "n2", problem: "no spare", remedy: "add one" }, "n2 cannot move"],

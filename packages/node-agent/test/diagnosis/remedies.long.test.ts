@@ -105,11 +105,6 @@ it("errors, hints and alerts name only commands and flags that exist", () => {
   )
 })
 
-it("no finding recommends an older way", () => {
-  const older = /(strategy:?|set it to) (leased|lease)\b|coterie store|allowRemoteDrain/
-  assert.deepStrictEqual([...new Set(texts.filter((text) => older.test(text)))], [])
-})
-
 it("knows which feature adds each command", () => {
   const added = (feature) => [
     ...[...(feature.commands ?? []), ...(feature.commandsFor?.(all) ?? [])].map(({ name }) => name),

@@ -69,7 +69,7 @@ it(
     const at = (...words: ReadonlyArray<string>) => coterie(...words, "--endpoint", url)
     await eventually(status, (report) => report.status === "ok" && report.election?.leader !== undefined)
     await eventually(
-      () => at("store"),
+      () => at("engine"),
       ({ stdout }) => new RegExp(`^b +${b} +yes +replica of all +zone-b`, "m").test(stdout)
     )
     expect(await get("/ui")).toContain("page.js")

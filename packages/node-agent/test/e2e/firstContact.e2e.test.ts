@@ -396,7 +396,7 @@ it.skipIf(lacks("redis"))(
           expect((await coterie("leader", "main")).stdout).toContain(preferred)
           expect((await coterie("why", "group", "main")).stdout).toContain(`${preferred} is the primary of main`)
           await eventually(
-            () => coterie("store"),
+            () => coterie("engine"),
             ({ stdout }) =>
               new RegExp(`${preferred} +yes +primary of main`).test(stdout) &&
               new RegExp(`${second} +yes +replica of main`).test(stdout)

@@ -254,7 +254,7 @@ describe.skipIf(!requireKubernetes(suite).available)("manifests for Kubernetes",
 
       const untilVoters = (count: number) =>
         until(
-          () => other.read(StoreReport, "store"),
+          () => other.read(StoreReport, "engine"),
           ({ groups: [group] }) => group?.replicas.length === count && group.alive === count
         )
       const fourth = await startPod("rqlite-3")

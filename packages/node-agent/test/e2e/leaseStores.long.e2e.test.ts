@@ -1,4 +1,4 @@
-/** `election.strategy: lease` on each store that is a server, with the program as it ships. */
+/** `election.strategy: store` on each store that is a server, with the program as it ships. */
 import { chmod, mkdir, writeFile } from "node:fs/promises"
 import { dirname, join } from "node:path"
 
@@ -47,8 +47,8 @@ node: { id: n${index}, stateFolder: "${dirname(keys)}" }
 api: { ops: "127.0.0.1:0" }
 peer: { listen: "127.0.0.1:${ports[index]}" }
 membership: { mode: swim, keys_file: "${keys}", seeds: ["127.0.0.1:${ports[0]}"] }
-election: { strategy: lease, ${index === 0 ? `store: "${store}"` : `store_file: "${storeFile}"`}, lease: 3s }`)
-  // As a voter of `leased` leaves it.
+election: { strategy: store, ${index === 0 ? `store: "${store}"` : `store_file: "${storeFile}"`}, lease: 3s }`)
+  // As a voter leaves it.
   const folder = join(dirname(keys), "e2e", "n0")
   await mkdir(folder, { recursive: true })
   await writeFile(join(folder, "promise.json"), JSON.stringify({ promised: formerTerm }))
@@ -85,7 +85,7 @@ it.live.skipIf(!requireEngine("valkey", "the agents' lease").available)(
 )
 
 const checkShared = async (store: string) => {
-  const file = await configFile(`{ cluster: e2e, election: { strategy: lease, store: "${store}" } }`)
+  const file = await configFile(`{ cluster: e2e, election: { strategy: store, store: "${store}" } }`)
   await chmod(file, 0o644)
   return run(["config", "check", "-c", file])
 }

@@ -32,7 +32,7 @@ describe.skipIf(!makes[0].available)("agents beside a Valkey Cluster", () => {
         const [a, b, c, replicaOfA, , replicaOfC] = servers.map(addressOf)
         const { coterie, shards, status } = at("n1")
 
-        const store = yield* coterie("store")
+        const store = yield* coterie("engine")
         assert.match(
           store.stdout,
           new RegExp(`^5462 \\(5461-10922\\) +${b} +primary +yes +0 +[\\d.]+MiB +z1 +\\w+ [\\d.]+ +n1$`, "m")
@@ -174,7 +174,7 @@ describe.skipIf(!makes[0].available)("agents beside a Valkey Cluster", () => {
         assert.strictEqual(blind.code, 6)
         assert.match(blind.stderr, /an unknown number of slots cannot leave n1: no node reports the cluster's topology/)
         yield* until(status, ({ problems }) => /no node reports the cluster's topology/.test(problems.join()))
-        assert.strictEqual((yield* coterie("store")).code, 3)
+        assert.strictEqual((yield* coterie("engine")).code, 3)
       }),
     180_000
   )

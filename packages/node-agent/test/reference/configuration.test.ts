@@ -4,7 +4,6 @@ import { Effect, Schema, SchemaAST } from "effect"
 
 import { configSchema } from "../../src/config/configSchema.ts"
 import { configFromCode } from "../../src/config/loadConfig.ts"
-import { strategyName } from "../../src/config/strategyNames.ts"
 import { bundledFeatures as features } from "../../src/features/bundled.ts"
 import { reloadableKeys } from "../../src/runtime/reload/reloadableKeys.ts"
 import { isWithin } from "../../src/runtime/reload/settings.ts"
@@ -95,7 +94,6 @@ const defaultAt = (defaults: unknown, path: string): string => {
       defaults
     )
   if (value === undefined) return ""
-  if (path === "election.strategy") return `\`${strategyName(value as string)}\``
   return typeof value === "object" ? "empty" : `\`${value as string}\``
 }
 

@@ -48,7 +48,7 @@ const decisionsCall = PeerCall.make({
 const make = Effect.fnUntraced(function* (versionMin: () => number) {
   const election = yield* Election
   const { self } = election
-  if (election.termsFence === false) {
+  if (!election.termsFence) {
     const detail = "needs an election with fencing tokens, LeasedQuorumElection or LeaseElection"
     return yield* Effect.die(new OptionInvalid({ of: "LeaderDecisions", option: "Election", detail }))
   }

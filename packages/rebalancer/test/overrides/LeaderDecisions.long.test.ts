@@ -11,7 +11,6 @@ import {
   LeaseElection,
   LeasedQuorumElection,
   LeaseStore,
-  QuorumElection,
   StoreNote,
   VotersNote
 } from "@coterie/election"
@@ -186,7 +185,7 @@ describe("decisions on the voters' disks", () => {
   it.effect("are not to be had from an election without fencing tokens", () =>
     Effect.gen(function* () {
       const layer = LeaderDecisions.layer.pipe(
-        Layer.provide([QuorumElection.layer(), StoreNote.layer()]),
+        Layer.provide([Layer.mock(Election, { self: "a", termsFence: false }), StoreNote.layer()]),
         Layer.provide(LeaseStore.layerMemory),
         Layer.provide(
           HeartbeatMembership.layer({ cluster: "test", self: "a", peers: [] }).pipe(

@@ -1,9 +1,8 @@
-/** Steps of the election cores, five members, in steady state. */
+/** Steps of the election's core, five members, in steady state. */
 import {
   startLeasedQuorum,
   stepLeasedQuorum
 } from "@coterie/election/-/src/strategies/leasedQuorum/core/leasedQuorum.ts"
-import { initial, step } from "@coterie/election/-/src/strategies/quorum/core/quorumElection.ts"
 import { configOf } from "@coterie/election/core/leasedQuorumState"
 
 import { type BenchmarkRow, time } from "../harness/stopwatch.ts"
@@ -18,21 +17,6 @@ const timing = {
   cooldownMillis: 120_000,
   reserveMillis: 2000,
   drainMillis: 10_000
-}
-
-/** A member that hears from the others in turn. */
-const quorumBeat = (): (() => unknown) => {
-  let state = initial({ self: "a", members, deadAfterMillis: 4000, cooldownMillis: 120_000, mode: "strict" })
-  let nowMillis = 0
-  return () => {
-    nowMillis += 250
-    state = step(state, {
-      _tag: "Beat",
-      from: members[(nowMillis / 250) % members.length] ?? "b",
-      nowMillis
-    })[0]
-    return state
-  }
 }
 
 /** An acceptor that renews the vote it lends to the leader. */
@@ -60,6 +44,5 @@ const leasedRenewal = (): (() => unknown) => {
 
 /** Rows of the benchmark. */
 export const electionBenchmark = (): ReadonlyArray<BenchmarkRow> => [
-  time("QuorumElection: an inbound beat, marked and decided", quorumBeat()),
   time("LeasedQuorumElection: a renewal, granted and answered", leasedRenewal())
 ]

@@ -47,7 +47,7 @@ const measure = Effect.fnUntraced(function* (rounds: number) {
   const file = writeConfig(dirname(program), [port, peerPort, primaries[0]?.ports["client"]])
   const agent = yield* start("agent", "-c", file)
   const { agentBefore, first, medians } = yield* Effect.promise(async () => {
-    await pollUntil(() => coterie("store").then(() => undefined, String), { timeoutMillis: 60_000 })
+    await pollUntil(() => coterie("engine").then(() => undefined, String), { timeoutMillis: 60_000 })
     const found = {
       agentBefore: residentMb(agent.pid),
       first: await secondsOf("SELECT 1"),

@@ -81,9 +81,9 @@ const line = (row: ElectionRow): string =>
 const copiesBehindCut = ({ copiesBehindCut: runs }: ElectionRow): string =>
   runs.length === 0 ? "0" : `${runs.length} (seed ${runs.map(({ seed }) => seed).join(", ")})`
 
-/** How to see a failed run again. `quorum` may have two leaders, and promises only to agree afterwards. */
+/** How to see a failed run again. */
 export const replay = ({ disagreement, nodes, scenario, strategy, ...row }: ElectionRow): string | undefined => {
-  const failure = (strategy === "quorum" ? undefined : row.failure) ?? disagreement
+  const failure = row.failure ?? disagreement
   return failure !== undefined
     ? `FAILED: ${failure.reason}; replay with: npm run sim -- election --scenario "${scenario}" --nodes ${nodes} --strategy ${strategy} --runs 1 --seed ${failure.seed}`
     : undefined

@@ -10,7 +10,6 @@ import type { Invariant, LeadingUntil } from "./invariants.ts"
 import { LeasedContender } from "./leasedContender.ts"
 import { LeaseRecord } from "./leaseRecord.ts"
 import { type ElectionMeasure, measureElection } from "./measure.ts"
-import { QuorumContender } from "./quorumContender.ts"
 import type { Scenario } from "./scenarios.ts"
 import { StoreContender, storeId, type StoreMessage, StoreSeat } from "./storeContender.ts"
 
@@ -32,8 +31,8 @@ export const timing: SimulatedTiming = {
   pollMillis: 1000
 }
 
-/** The strategies that run in the world: `QuorumElection`, `LeasedQuorumElection`, and `LeaseElection` over a store. */
-export const strategies = ["quorum", "leased", "lease"] as const
+/** The strategies that run in the world: `LeasedQuorumElection`, and `LeaseElection` over a store. */
+export const strategies = ["leased", "lease"] as const
 
 /** A strategy that runs in the world. */
 export type Strategy = (typeof strategies)[number]
@@ -53,8 +52,6 @@ export interface ElectionRun {
    * false.
    */
   readonly nameless?: boolean
-  /** The mode of the strategy `quorum`. Default `strict`. */
-  readonly mode?: "exact" | "strict"
 }
 
 /** A restarted voter waits out a lease, and so may a leader whose work is slow to stop; several may follow each other. */
@@ -75,16 +72,6 @@ export const runElection = ({ nodes, scenario, seed, strategy, ...changed }: Ele
   const working = { timing: used, stopMillisMax: scenario.stopMillisMax }
   const starts = new Map<string, number>()
   switch (strategy) {
-    case "quorum":
-      return agreeing(
-        new World({
-          ...common,
-          start: (context, now) => new QuorumContender(context, now, used, changed.mode ?? "strict")
-        }),
-        scenario,
-        // Finding a death, and then learning of the successor.
-        2 * used.deadAfterMillis
-      )
     case "leased":
       return agreeing(
         new World({

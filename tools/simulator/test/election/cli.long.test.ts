@@ -31,7 +31,7 @@ describe("the command line", () => {
       ["--runs -1", /--runs/],
       ["--seed x", /--seed is a whole number/],
       ["--nodes 27", /--nodes is a whole number from 1 to 26, not "27"/],
-      ["--strategy raft", /--strategy is one of quorum, leased, lease, not "raft"/],
+      ["--strategy raft", /--strategy is one of leased, lease, not "raft"/],
       ["--scenario storm", /--scenario is one of .*chaos, not "storm"/],
       ["--verbose", /--verbose/],
       ["again", /expected the command/]

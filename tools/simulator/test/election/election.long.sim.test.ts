@@ -73,15 +73,6 @@ describe("the leased quorum never has two leaders", () => {
   })
 })
 
-describe("every node of the quorum rule names the node that leads", () => {
-  for (const { name } of scenarios.filter(({ needsStore }) => !needsStore))
-    it(`after ${name}`, () => {
-      const runs = seedCount(name === "a crashes, back after 3 s" ? 20 : 2)
-      for (const row of electionReport({ runs, firstSeed: 1, scenario: name, strategy: "quorum" }))
-        assert.isUndefined(row.disagreement, replay(row))
-    })
-})
-
 describe("the lease in a store never has two leaders", () => {
   for (const { name } of scenarios) {
     for (const nodes of [3, 5]) {
@@ -220,17 +211,6 @@ describe("the simulator notices a broken rule", () => {
     })
   }
 
-  it("the quorum rule in `exact` mode: one cut link has two leaders for the cut and the cooldown", () => {
-    const { disagreement, dualMasterMillis } = runElection({
-      strategy: "quorum",
-      mode: "exact",
-      scenario: named("cut a-b 60 s"),
-      nodes: 3,
-      seed: 1
-    })
-    assert.closeTo(dualMasterMillis, 60_000 - 4000 + 120_000, 3000)
-    assert.include(disagreement, "long after the last fault")
-  })
 })
 
 /** The same faults, with every crash a loss of the disk too. */

@@ -87,7 +87,7 @@ class Fleet {
     const config = clusterOf(this.#nodes.map(addressesOf))(addressesOf(place), {
       membership: { keys: undefined },
       // The trial reads the API, and drains, from outside the namespace.
-      api: { allowPlaintext: true, allowRemoteDrain: true },
+      api: { allowPlaintext: true, allowRemoteChanges: true },
       drain: { readinessDelay: "0s" },
       ...this.#settings
     })

@@ -1,7 +1,7 @@
 /** The election on a non-voting node, which asks the voters who leads and never leads itself. */
 import { Membership, monotonicMillis, type NodeId, type PeerCall, PeerCalls } from "@coterie/membership"
 import { keepRunning } from "@coterie/membership/keepRunning"
-import { checkLayerOptions, Time, withDefault } from "@coterie/membership/options"
+import { checkLayerOptions, Time } from "@coterie/membership/options"
 import { Duration, Effect, Layer, Option, Schedule, Schema, Stream, SubscriptionRef } from "effect"
 
 import { Election, type Leadership, NotLeading, type Quorum } from "../../Election.ts"
@@ -18,23 +18,17 @@ export interface FollowOptions {
   readonly interval: Duration.Duration
   /** How long all voters may be unreachable before this node knows no leader. */
   readonly deadAfter: Duration.Duration
-  /**
-   * Terms are fencing tokens, so a response with a smaller term is out of date, unless a majority has given only such
-   * for `deadAfter`.
-   */
-  readonly termsFence: boolean
 }
 
 const Options = Schema.Struct({
   voters: Schema.Array(Schema.String),
   interval: Time,
-  deadAfter: Time,
-  termsFence: withDefault(Schema.Boolean, false)
+  deadAfter: Time
 })
 
 /**
  * Provides `Election` for a node that has no vote, and only learns from the voters who leads. `LeasedQuorumElection`
- * and `QuorumElection` do this by themselves on such a node.
+ * does this by itself on such a node.
  */
 export const FollowedElection = {
   /** Follows the election until its scope closes. `whileLeader` never starts its work. */
@@ -64,7 +58,7 @@ export const makeFollower = Effect.fnUntraced(function* (options: FollowOptions)
     self,
     leadership,
     isLeader: Effect.succeed(false),
-    termsFence: options.termsFence,
+    termsFence: true,
     quorum: Effect.map(SubscriptionRef.get(told), ({ quorum }) => quorum),
     changes: Stream.changesWith(
       Stream.map(SubscriptionRef.changes(told), (now) => now.leadership),
@@ -101,7 +95,7 @@ const follow = Effect.fnUntraced(function* (
   options: FollowOptions,
   { askVoters, membership: { members, self }, told }: Following
 ) {
-  const { deadAfter, interval, termsFence } = options
+  const { deadAfter, interval } = options
   const warnNoVoters = makeWarnNoVoters(self, options)
   /** Start of the first round that nobody has answered; pauses in between are nobody's silence. */
   let silentSinceMillis: number | undefined
@@ -114,7 +108,8 @@ const follow = Effect.fnUntraced(function* (
     const noteAnswer = calm.ask(nowMillis)
     silentSinceMillis ??= nowMillis
     const { leader, term } = (yield* SubscriptionRef.get(told)).leadership
-    const isCurrent = (said: VoterAnswer) => !termsFence || said.term >= term
+    // A response with a smaller term is out of date, unless a majority has given only such for `deadAfter`.
+    const isCurrent = (said: VoterAnswer) => said.term >= term
     const answers = yield* askVoters(leadershipCall, {
       // The leader knows best, but routine questions are shared among all voters.
       first: calm.isUnbroken() ? undefined : leader,
@@ -122,7 +117,7 @@ const follow = Effect.fnUntraced(function* (
     })
     const known = answers.filter((said) => said !== noVote)
     yield* warnNoVoters(answers.length - known.length)
-    const current = bestAnswer(known.filter(isCurrent), termsFence)
+    const current = bestAnswer(known.filter(isCurrent))
     const older = current === undefined ? answerAfterReset(known, options.voters) : undefined
     const afterReset = onceItLasts(older, nowMillis)
     const now = current ?? afterReset
@@ -232,10 +227,10 @@ const makeAskVoters = ({ interval, voters }: FollowOptions, calls: PeerCalls["Se
 /** Nobody who knows answers. */
 const unexplained = (
   self: NodeId,
-  { termsFence, voters }: FollowOptions,
+  { voters }: FollowOptions,
   { leader, term }: Leadership
 ): LeadershipExplanation => ({
-  strategy: termsFence ? "leasedQuorum" : "quorum",
+  strategy: "leasedQuorum",
   self,
   ...(leader === undefined ? {} : { leader }),
   term,

@@ -22,8 +22,7 @@ import { makeFollower } from "./FollowedElection.ts"
 interface Strategy {
   /** The settings that the voters announce. */
   readonly config: string
-  readonly termsFence: boolean
-  readonly failOver?: Duration.Duration
+  readonly failOver: Duration.Duration
 }
 
 /**
@@ -33,7 +32,7 @@ interface Strategy {
 export const voteOrFollow = Effect.fnUntraced(function* <E, R>(
   heartbeats: Heartbeats["Service"],
   vote: Effect.Effect<Election["Service"], E, R>,
-  { config, failOver, termsFence }: Strategy
+  { config, failOver }: Strategy
 ) {
   const { configured: voters, peers, self } = heartbeats
   if (peers === undefined) return yield* vote
@@ -43,8 +42,7 @@ export const voteOrFollow = Effect.fnUntraced(function* <E, R>(
   const follow = makeFollower({
     voters,
     interval: Duration.millis(heartbeats.intervalMillis),
-    deadAfter: Duration.millis(heartbeats.deadAfterMillis),
-    termsFence
+    deadAfter: Duration.millis(heartbeats.deadAfterMillis)
   }).pipe(
     Effect.provideService(Membership, peers.membership),
     Effect.provideService(PeerCalls, peers.calls),

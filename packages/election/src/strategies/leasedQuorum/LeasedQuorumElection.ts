@@ -84,7 +84,6 @@ const takePart = Effect.fnUntraced(function* (options: typeof LeasedQuorumOption
     return yield* vote(options)
   return yield* voteOrFollow(transport.heartbeats, vote(options), {
     config: configOf(transport.members, timingOf(options, transport)),
-    termsFence: true,
     failOver: failOverOf(options, transport)
   })
 })

@@ -25,19 +25,18 @@ const callsTo = (voters: Voters, asked: Array<string> = []) =>
     }
   })
 
-const followed = (voters: ReadonlyArray<string>, termsFence = true) =>
+const followed = (voters: ReadonlyArray<string>) =>
   FollowedElection.layer({
     voters,
     interval: Duration.seconds(1),
-    deadAfter: Duration.seconds(4),
-    termsFence
+    deadAfter: Duration.seconds(4)
   })
 
 /** Runs the test on a node without a vote that follows these voters, asked each second. */
-const following = <A, E>(voters: Voters, run: Effect.Effect<A, E, Election>, termsFence = true): Effect.Effect<A, E> =>
+const following = <A, E>(voters: Voters, run: Effect.Effect<A, E, Election>): Effect.Effect<A, E> =>
   Effect.provide(
     run,
-    followed(["a", "b", "c"], termsFence).pipe(Layer.provide([callsTo(voters), StaticMembership.layer({ self: "d" })]))
+    followed(["a", "b", "c"]).pipe(Layer.provide([callsTo(voters), StaticMembership.layer({ self: "d" })]))
   )
 
 /** After time for a round of three voters, of whom two are silent. */

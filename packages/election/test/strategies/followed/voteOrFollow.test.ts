@@ -1,4 +1,4 @@
-/** Each election over each membership, with three voters and a node d without a vote. All four run the same layers. */
+/** The election over each membership, with three voters and a node d without a vote. All four run the same layers. */
 import { HeartbeatMembership, Heartbeats, PeerCalls, SwimHeartbeats, SwimMembership } from "@coterie/membership"
 import { makeMemoryNetwork, makeSwimMemoryNetwork } from "@coterie/membership/testing"
 import { assert, describe, it } from "@effect/vitest"
@@ -14,8 +14,7 @@ import {
   LeaseElection,
   LeaseStore,
   makeClusterLeader,
-  PromiseStore,
-  QuorumElection
+  PromiseStore
 } from "../../../src/index.ts"
 
 const ids = ["a", "b", "c", "d"]
@@ -43,10 +42,6 @@ const leased = (cluster) =>
     Layer.provide(HeartbeatLeaseTransport.layer, cluster),
     PromiseStore.layerMemory
   ])
-const withVotes = {
-  LeasedQuorumElection: leased,
-  QuorumElection: (cluster) => Layer.provide(QuorumElection.layer(), cluster)
-}
 
 const pass = (seconds) => Effect.repeat(TestClock.adjust("250 millis"), { times: seconds * 4 })
 
@@ -67,16 +62,16 @@ const watched = (test) => {
 }
 
 describe.each(Object.entries(memberships))("over %s", (_, makeMembership) => {
-  describe.each(Object.entries(withVotes))("a node without a vote in %s", (name, election) => {
+  describe("a node without a vote", () => {
     it.effect("learns each leader, never leads, and causes no warning", () =>
       watched(function* (warnings) {
         const membership = yield* makeMembership
-        const [a, b, c, d] = yield* Effect.forEach(ids, (id) => start(election(membership(id, three))))
+        const [a, b, c, d] = yield* Effect.forEach(ids, (id) => start(leased(membership(id, three))))
         yield* pass(15)
         assert.deepStrictEqual(yield* leadersOf([a, b, c, d]), ["a", "a", "a", "a"])
         assert.deepStrictEqual(warnings, [])
         assert.deepInclude(yield* d.explain, { self: "a", leader: "a" })
-        assert.strictEqual(d.termsFence, name === "LeasedQuorumElection")
+        assert.isTrue(d.termsFence)
 
         yield* Effect.forkChild(a.stop)
         yield* pass(15)
@@ -92,7 +87,7 @@ describe.each(Object.entries(memberships))("over %s", (_, makeMembership) => {
     it.effect("warns if its list of voters is another", () =>
       watched(function* (warnings) {
         const membership = yield* makeMembership
-        for (const id of ids) yield* start(election(membership(id, id === "d" ? ["a"] : three)))
+        for (const id of ids) yield* start(leased(membership(id, id === "d" ? ["a"] : three)))
         yield* pass(15)
         assert.include(warnings.join(), "two nodes may lead")
       })
@@ -105,7 +100,7 @@ describe.each(Object.entries(memberships))("over %s", (_, makeMembership) => {
           Heartbeats.useSync((heartbeats) => ({ ...heartbeats }))
         )
         const cluster = Layer.provideMerge(copy, (yield* makeMembership)("d", three))
-        const d = yield* start(election(cluster))
+        const d = yield* start(leased(cluster))
         yield* pass(15)
         assert.deepStrictEqual(yield* leadersOf([d]), [undefined])
       })
@@ -131,7 +126,7 @@ describe.each(Object.entries(memberships))("over %s", (_, makeMembership) => {
       const membership = yield* makeMembership
       const cluster = membership("a", ["a"])
       const a = yield* start(Layer.merge(leased(cluster), cluster))
-      const timing = { interval: Duration.seconds(1), deadAfter: Duration.seconds(4), termsFence: true }
+      const timing = { interval: Duration.seconds(1), deadAfter: Duration.seconds(4) }
       const d = yield* start(
         Layer.provide(FollowedElection.layer({ voters: ["a"], ...timing }), membership("d", ["a"]))
       )

@@ -24,7 +24,7 @@ export const guardRoutes = (
     Effect.gen(function* () {
       const tokens = yield* followTokens(api.tokens_file)
       const rules = {
-        allowRemoteChanges: api.allowRemoteChanges || api.allowRemoteDrain,
+        allowRemoteChanges: api.allowRemoteChanges,
         hasTokens: api.tokens_file !== undefined,
         cluster,
         hosts: api.hosts,

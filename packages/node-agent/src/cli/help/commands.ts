@@ -100,14 +100,3 @@ export const completionCommand = (root: Root, features: ReadonlyArray<Feature>) 
       }
     })
   )
-
-/** `--completions SHELL`, the earlier form of `coterie completion`. */
-export const completionsFlag = (root: Root, features: ReadonlyArray<Feature>) =>
-  GlobalFlag.Action({
-    flag: Flag.ChoiceWithValue("completions", [
-      ...shells.map((shell) => [shell, shell] as const),
-      ["sh", "bash"],
-      ["pwsh", "powershell"]
-    ] as const).pipe(Flag.withHidden, Flag.optional),
-    run: (shell) => (Option.isSome(shell) ? printCompletions(root, features, shell.value) : Effect.void)
-  })

@@ -9,7 +9,6 @@ import { Duration, type Schema } from "effect"
 import { formatDuration, issueAt } from "../configValues.ts"
 import { ownAddress } from "../ownAddress.ts"
 import type { RuntimeConfig } from "../runtimeConfig.ts"
-import { strategyName } from "../strategyNames.ts"
 import { swimProblems } from "./swimProblems.ts"
 
 type Rule = (config: RuntimeConfig) => ReadonlyArray<Schema.FilterIssue>
@@ -72,7 +71,7 @@ const election: Rule = ({ election, membership, node }) => {
       )
     ]
   const least = Duration.times(membership.interval, 2)
-  return election.strategy === "leased" && Duration.isLessThan(election.lease, least)
+  return election.strategy === "voters" && Duration.isLessThan(election.lease, least)
     ? [
         issueAt(
           ["election", "lease"],
@@ -84,11 +83,11 @@ const election: Rule = ({ election, membership, node }) => {
 
 const voters: Rule = ({ election: { strategy, voters = [] }, membership, node }) => {
   if (voters.length === 0) return []
-  if (strategy === "none" || strategy === "lease")
+  if (strategy === "none" || strategy === "store")
     return [
       issueAt(
         ["election", "voters"],
-        `is not used by strategy "${strategyName(strategy)}"; remove one of the two settings`
+        `is not used by strategy "${strategy}"; remove one of the two settings`
       )
     ]
   const isKnown = (id: string) => id === node.id || membership.peers.some((peer) => peer.id === id)

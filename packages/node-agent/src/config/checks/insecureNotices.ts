@@ -31,12 +31,9 @@ const apiNotices = (api: RuntimeConfig["api"]): ReadonlyArray<string> => {
     ...(isOpen && api.tls === undefined
       ? [`${where} has no TLS, because api.allowPlaintext is set: responses and tokens cross the network unencrypted`]
       : []),
-    ...(api.allowRemoteChanges || api.allowRemoteDrain
+    ...(api.allowRemoteChanges
       ? [
-          `anyone who reaches ${where} can drain this node, transfer leadership, move slots and mark dead members as left; give operators a token instead (api.tokens_file)` +
-            (api.allowRemoteDrain
-              ? ". api.allowRemoteDrain permits all of this, and is now called api.allowRemoteChanges"
-              : "")
+          `anyone who reaches ${where} can drain this node, transfer leadership, move slots and mark dead members as left; give operators a token instead (api.tokens_file)`
         ]
       : [])
   ]

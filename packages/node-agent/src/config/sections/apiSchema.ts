@@ -50,23 +50,15 @@ const fields = {
     Switch,
     false,
     "Let anyone who reaches `ops` from another machine drain this node, transfer leadership, move slots and mark dead members as left. It cannot be combined with `tokens_file`."
-  ),
-  allowRemoteDrain: withDefault(Switch, false, "The earlier name of `allowRemoteChanges`.")
+  )
 }
 type Fields = Schema.Struct.Type<typeof fields>
 
 const problems = (api: Fields): ReadonlyArray<Schema.FilterIssue> => [
   ...(isLoopback(api.ops.host) || api.allowPlaintext ? [] : missingGuards(api)),
-  ...(["allowRemoteChanges", "allowRemoteDrain"] as const).flatMap((key) =>
-    api[key] && api.tokens_file !== undefined
-      ? [
-          {
-            path: [key],
-            issue: "cannot be combined with tokens_file: give operators a token with the role operator"
-          }
-        ]
-      : []
-  )
+  ...(api.allowRemoteChanges && api.tokens_file !== undefined
+    ? [{ path: ["allowRemoteChanges"], issue: "cannot be combined with tokens_file: give operators a token with the role operator" }]
+    : [])
 ]
 
 const missingGuards = ({ ops, tls, tokens_file }: Fields): ReadonlyArray<Schema.FilterIssue> => {

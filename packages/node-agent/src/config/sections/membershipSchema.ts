@@ -94,10 +94,6 @@ const likelyMode = (written: unknown): "heartbeat" | "swim" | undefined => {
   return peers.length > meshPeersMax ? undefined : "heartbeat"
 }
 
-/** The section with its mode: code that was written for earlier releases may build one without. */
-export const withMode = (section: typeof MembershipSection.Type): typeof MembershipSection.Type =>
-  Object.assign({ mode: likelyMode(section) ?? "swim" }, section)
-
 export const MembershipSection = sectionBy({
   tag: "mode",
   description:

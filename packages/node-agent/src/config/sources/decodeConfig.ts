@@ -3,7 +3,7 @@ import { Result, Schema, type SchemaAST, SchemaIssue } from "effect"
 
 import { nearestWord } from "../../core/nearestWord.ts"
 import { unknownKey } from "../configValues.ts"
-import { missingFeature } from "../missingFeature.ts"
+import { remedyFor } from "../unknownSettings.ts"
 import { mayBeSecretAt } from "./schemaKeys.ts"
 import { type ConfigProblem, originOf, type Path, pathKey, type SourceTree } from "./SourceTree.ts"
 
@@ -42,10 +42,10 @@ export const decodeConfig = <Config>(
           {
             origin: originOf(tree.origins, path),
             path,
-            message: `${message}${got(schema, tree, path, message)}${featureFor(tree, path, message)}`
+            message: `${message}${got(schema, tree, path, message)}${valueRemedy(tree, path, message)}`
           }
         ]
-      const remedy = missingFeature(path)
+      const remedy = remedyFor(path)
       const meant =
         remedy !== undefined
           ? undefined
@@ -62,11 +62,11 @@ export const decodeConfig = <Config>(
     })
   })
 
-/** The feature that offers a value which is not among the expected ones. */
-const featureFor = (tree: SourceTree, path: Path, message: string): string => {
+/** The remedy for a value that is not among the expected ones. */
+const valueRemedy = (tree: SourceTree, path: Path, message: string): string => {
   const value = writtenAt(tree, path)
   if (typeof value !== "string" || !message.startsWith("expected")) return ""
-  const remedy = missingFeature(path, value)
+  const remedy = remedyFor(path, value)
   return remedy === undefined ? "" : `; ${value} ${remedy}`
 }
 

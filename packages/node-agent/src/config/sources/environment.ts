@@ -8,7 +8,7 @@
 import type { Schema } from "effect"
 
 import { nearestWord } from "../../core/nearestWord.ts"
-import { missingFeature } from "../missingFeature.ts"
+import { remedyFor } from "../unknownSettings.ts"
 import { keysAt, shapeAt } from "./schemaKeys.ts"
 import { type ConfigProblem, type Origin, type Path, pathKey, type SourceTree } from "./SourceTree.ts"
 import { readYaml } from "./yamlDocument.ts"
@@ -61,7 +61,7 @@ const unknownKey = (schema: Schema.Top, path: Path, segment: string): string => 
   const meant = nearestWord(normalise(segment), known)
   const help =
     meant === undefined ? `known there: ${known.join(", ")}` : `did you mean ${[...path.map(String), meant].join(".")}?`
-  return missingFeature([...path, segment]) ?? `names no key of ${where}; ${help}`
+  return remedyFor([...path, segment]) ?? `names no key of ${where}; ${help}`
 }
 
 const parseValue = (

@@ -18,23 +18,17 @@ const storeModule = () => import("./cli/store.ts")
 
 const usage = (detail: string) => new CliFailure({ code: exitCode.usage, detail })
 
-const listReplicas = (name: string, kinds: Engines["Service"]) =>
-  Command.make(name, { watch }, ({ watch }) => showing(watch, storeModule, ({ showStore }) => showStore(kinds))).pipe(
+export const engineCommand = (kinds: Engines["Service"]) =>
+  Command.make("engine", { watch }, ({ watch }) => showing(watch, storeModule, ({ showStore }) => showStore(kinds))).pipe(
     withHelp({
       description: "List the engine's replicas with their role, state and lag, or their slots and memory",
       uses: readFlags,
       examples: {
-        [`coterie ${name}`]: "List the members of the engine",
-        [`coterie ${name} --watch`]: "Watch a replica catch up"
+        "coterie engine": "List the members of the engine",
+        "coterie engine --watch": "Watch a replica catch up"
       }
     })
   )
-
-/** `coterie engine`, and the same under its earlier name. */
-export const engineCommands = (kinds: Engines["Service"]) => [
-  listReplicas("engine", kinds),
-  listReplicas("store", kinds).pipe(Command.withDescription("The same as engine"))
-]
 
 export const groupsCommand = Command.make(
   "groups",

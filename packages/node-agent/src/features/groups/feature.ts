@@ -11,7 +11,7 @@ import { defineFeature } from "../../Feature.ts"
 import type { ClusterServices } from "../../runtime/cluster/startCluster.ts"
 import { engineKindsOf } from "../../runtime/engines/Engines.ts"
 import {
-  engineCommands,
+  engineCommand,
   groupLeaderCommand,
   groupsCommand,
   historyCommand,
@@ -34,7 +34,7 @@ export const groups = defineFeature({
   name: "groups",
   engines: enginesWithGroups,
   commands: [groupsCommand, historyCommand],
-  commandsFor: (features) => [groupLeaderCommand(features), ...engineCommands(engineKindsOf(features))],
+  commandsFor: (features) => [groupLeaderCommand(features), engineCommand(engineKindsOf(features))],
   subcommands: { pin: [pinGroupCommand], unpin: [unpinGroupCommand] },
   status: [backendStatus],
   rules: async () => [

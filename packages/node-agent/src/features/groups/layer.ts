@@ -116,7 +116,7 @@ const enginesWithGroups = Effect.fnUntraced(function* (given: ConsensusGroups["S
 
 /** Undefined where this agent keeps nothing on disk. */
 const historyFile = (config: RuntimeConfig) =>
-  config.node.stateFolder !== undefined || config.election.strategy === "leased" || config.membership.mode === "swim"
+  config.node.stateFolder !== undefined || config.election.strategy === "voters" || config.membership.mode === "swim"
     ? Effect.flatMap(openStateFolder(config), (folder) => openHistoryFile(join(folder, "leaders.json")))
     : Effect.undefined
 

@@ -5,7 +5,6 @@ import { identifier } from "../../config/configValues.ts"
 import { addressFlags, textFlag } from "../../direct/contact/flags.ts"
 
 const folder = Flag.String("folder").pipe(
-  Flag.withAlias("directory"),
   Flag.withMetavar("DIRECTORY"),
   Flag.withDescription("Where to write the files (default: the current directory)"),
   Flag.withDefault(".")

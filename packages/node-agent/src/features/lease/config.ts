@@ -3,7 +3,6 @@ import { Redacted, Schema } from "effect"
 
 import { FilePath, optional, Secret } from "../../config/configValues.ts"
 import type { ConfigWith } from "../../config/runtimeConfig.ts"
-import { strategyName } from "../../config/strategyNames.ts"
 
 /** An address is a secret only if it may hold a password. */
 const Store = Schema.Union([Schema.String.check(Schema.isPattern(/^(?![^]*(@|password))/i)), Secret]).annotate({
@@ -30,10 +29,10 @@ export const storeOf = ({ store = "" }: Pick<LeaseConfig["election"], "store">):
 /** What is wrong with the keys as they are written, if anything. */
 export const storeProblem = ({ election }: LeaseConfig): string | undefined => {
   const { store, store_file: file, strategy } = election
-  if (strategy !== "lease")
+  if (strategy !== "store")
     return (store ?? file) === undefined
       ? undefined
-      : `is not used by strategy "${strategyName(strategy)}"; set election.strategy: store, or drop it`
+      : `is not used by strategy "${strategy}"; set election.strategy: store, or drop it`
   if (store === undefined) return file === undefined ? 'is required by strategy "store"' : undefined
   return file === undefined ? addressProblem(storeOf(election)) : "cannot be combined with store_file; keep the file"
 }

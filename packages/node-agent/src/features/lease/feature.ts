@@ -16,7 +16,7 @@ export const lease = defineFeature({
     return problem === undefined ? [] : [issueAt(["election", "store"], problem)]
   },
   elections: {
-    lease: {
+    store: {
       layer: (config) => Layer.unwrap(Effect.map(layers, ({ leaseElection }) => leaseElection(config))),
       note: (config) => Layer.unwrap(Effect.map(layers, ({ leaseNote }) => leaseNote(config)))
     }

@@ -90,7 +90,7 @@ const readAgents = Effect.gen(function* () {
   const nowMillis = yield* monotonicMillis
   // A voter that has started gives no vote until the lease that it may have granted has run out.
   const settleMillis =
-    election.strategy === "leased" ? Duration.toMillis(election.lease) + 3 * Duration.toMillis(membership.interval) : 0
+    election.strategy === "voters" ? Duration.toMillis(election.lease) + 3 * Duration.toMillis(membership.interval) : 0
   const living = livingAgents(members)
   return members
     .filter(({ id, state }) => state === "alive" && living.includes(id))

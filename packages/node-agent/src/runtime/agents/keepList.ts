@@ -63,7 +63,7 @@ const Content = Schema.fromJsonString(
 /** The list of the configuration, for good. */
 export const configuredList = (config: RuntimeConfig): KeptAgents => {
   const { election, membership, node } = config
-  const voters = election.strategy === "leased" ? votersOf(config).map((id) => ({ id })) : []
+  const voters = election.strategy === "voters" ? votersOf(config).map((id) => ({ id })) : []
   const configured = { version: 0, peers: membership.peers, voters }
   const part = { self: node.id, configured, joins: membership.join === true }
   const own = Core.ownList(part, undefined)
@@ -88,7 +88,7 @@ export const configuredList = (config: RuntimeConfig): KeptAgents => {
 /** Fails with `AgentFailed` when the file is damaged, or the voters were edited unsafely. */
 export const keepList = Effect.fnUntraced(function* (config: RuntimeConfig) {
   const fixed = configuredList(config)
-  if (!arePeersProven(config) || !["leased", "lease"].includes(config.election.strategy)) return fixed
+  if (!arePeersProven(config) || !["voters", "store"].includes(config.election.strategy)) return fixed
   const { part } = fixed
   const { configured } = part
   const stateFolder = yield* openStateFolder(config)

@@ -37,12 +37,12 @@ export const describeExplanation = (
   { explanation, leaderSilence, node, noVote, servedBy }: ExplainLeaderReport,
   paint: Paint
 ): ReadonlyArray<string> => {
-  const { leader, leaseLeftMillis, rule, strategy, term } = explanation
+  const { leader, leaseLeftMillis, rule, term } = explanation
   return [
     ...fieldLines({
       leader: leader === undefined ? paint.bad("none") : leader,
       why: rules[rule](explanation),
-      term: strategy === "quorum" ? `${term}, counted by ${servedBy}` : `${term}, a fencing token`,
+      term: `${term}, a fencing token`,
       lease: leaseLeftMillis === undefined ? undefined : `${shortDuration(leaseLeftMillis)} left`,
       source: leaderSilence === undefined ? servedBy : `${node}, because ${leaderSilence}`,
       note: noVote

@@ -50,7 +50,7 @@ const startElection = Effect.fnUntraced(function* (config: RuntimeConfig, strate
   const election = Context.get(built, Election)
   const { agents, calls } = yield* PeerNetwork
   yield* Effect.forkScoped(withholdLeadership(election, { agents, membership: yield* Membership }))
-  const votes = () => (config.election.strategy === "leased" ? agents.current().votes : hasVote(config))
+  const votes = () => (config.election.strategy === "voters" ? agents.current().votes : hasVote(config))
   const clusterLeader = yield* makeClusterLeader(election, calls, votes)
   yield* answerFollowers(election, calls, votes)
   yield* recordLeaderEvents(election)
@@ -63,7 +63,7 @@ const startElection = Effect.fnUntraced(function* (config: RuntimeConfig, strate
     namedNotes:
       namedNote && trackNotes((name) => namedNote(config, name).pipe(Layer.provide(Layer.succeedContext(built)))),
     stateDisks:
-      config.election.strategy === "leased" && (agents.canChange || votes())
+      config.election.strategy === "voters" && (agents.canChange || votes())
         ? yield* watchStateDisks(config)
         : undefined,
     whileLeading: (task) =>

@@ -26,10 +26,7 @@ export const LeaderReport = Schema.Struct({
   leader: Schema.optional(Schema.String),
   ...leaderAddress,
   isLeader: Schema.Boolean,
-  /**
-   * A fencing token for the agents' own leader with `election.strategy: voters`; with `quorum` it is local to this
-   * node.
-   */
+  /** For the agents' own leader, the term is a fencing token. */
   term: Schema.optional(Schema.Finite),
   quorum: Schema.optional(QuorumReport)
 })

@@ -31,7 +31,7 @@ export const reportRivalLeaders = Effect.gen(function* () {
     const first = yield* leadersAmong(livingAgents(alive).filter((id) => hasVote(config, id)))
     // During a handover, the old leader may have responded before it and the new one after it.
     const leaders = first.length > 1 ? yield* leadersAmong(first) : first
-    return { findings: twoLeaders.find({ leaders, strategy: config.election.strategy }) }
+    return { findings: twoLeaders.find({ leaders }) }
   })
   yield* (yield* Status).reportFindings("agents.leaders", {
     read,

@@ -11,18 +11,16 @@ import {
   type NoteFileFailed,
   PromiseStore,
   type PromiseStoreFailed,
-  QuorumElection,
   VotersNote,
   watchConfigs
 } from "@coterie/election"
 import { configOf } from "@coterie/election/core/leasedQuorumState"
-import { electionConfig } from "@coterie/election/core/otherConfigs"
 import { Heartbeats } from "@coterie/membership"
 import { Duration, Effect, Layer, Stream } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
-import { hasVote, votersOf } from "../../config/voters.ts"
+import { votersOf } from "../../config/voters.ts"
 import { type OwnList, termFloor, voterIds } from "../agents/core/ownList.ts"
 import type { KeptAgents } from "../agents/keepList.ts"
 import { openStateFolder } from "../stateFolder.ts"
@@ -30,9 +28,9 @@ import type { ElectionStrategy } from "./AgentElection.ts"
 import { changingElection } from "./changingElection.ts"
 import { markFounder } from "./markFounder.ts"
 
-/** The strategies that every agent has. With both, a node without a vote follows the election. */
+/** The strategy that every agent has. A node without a vote follows the election. */
 export const builtInStrategies = (agents: KeptAgents): Readonly<Record<string, ElectionStrategy>> => ({
-  leased: {
+  voters: {
     layer: (config) => {
       const layerFor = (own: OwnList) =>
         own.votes
@@ -44,10 +42,6 @@ export const builtInStrategies = (agents: KeptAgents): Readonly<Record<string, E
     },
     note: (config) => votersNote(config, agents, { file: "decisions.json" }),
     namedNote: (config, name) => votersNote(config, agents, { file: join("notes", `${name}.json`), name })
-  },
-  quorum: {
-    layer: (config) =>
-      hasVote(config) ? QuorumElection.layer({ masterCooldown: config.election.cooldown }) : followed(config, 0)
   }
 })
 
@@ -75,16 +69,12 @@ const changingVoters = (agents: KeptAgents) =>
 const followed = (config: RuntimeConfig, listVersion: number | undefined) => {
   const { election, membership } = config
   const voters = votersOf(config)
-  const termsFence = election.strategy === "leased"
-  const configured = termsFence
-    ? configOf(voters, { leaseMillis: Duration.toMillis(election.lease) }, listVersion)
-    : electionConfig(voters, election.strategy)
+  const configured = configOf(voters, { leaseMillis: Duration.toMillis(election.lease) }, listVersion)
   return Layer.merge(
     FollowedElection.layer({
       voters,
       interval: membership.interval,
-      deadAfter: membership.deadAfter,
-      termsFence
+      deadAfter: membership.deadAfter
     }),
     // A node with a different list of voters may see a different leader.
     listVersion === undefined

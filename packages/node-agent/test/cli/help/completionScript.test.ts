@@ -32,5 +32,4 @@ it.each(["bash", "zsh", "fish", "powershell"])("the script for %s advises one li
   const script = await scriptOf(shell)
   expect(script).toMatch(new RegExp(`^# (Add this line|Run once).*coterie completion ${shell}`, "m"))
   expect(script).not.toMatch(/>> ~|no-help/)
-  expect((await callProgram(`--completions ${shell}`)).out).toBe(script)
 })

@@ -12,10 +12,6 @@ const warnings: Readonly<Record<string, readonly [string, ReadonlyArray<RegExp>]
     "api: { ops: '10.0.0.1:7480', allowPlaintext: true }",
     [/anyone who reaches 10\.0\.0\.1:7480 can read/, /no TLS/]
   ],
-  "changes from anywhere, by the earlier name": [
-    "api: { allowRemoteDrain: true }",
-    [/drain this node, transfer leadership, move slots.*now called api\.allowRemoteChanges/]
-  ],
   "changes from anywhere": ["api: { allowRemoteChanges: true }", [/give operators a token instead/]],
   "peers without keys": ["peer: { listen: '10.0.0.1:7481' }", [/^peers are trusted without keys/]],
   "peers that may still have no keys": [

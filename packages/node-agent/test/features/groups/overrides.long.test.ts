@@ -15,7 +15,7 @@ import { eventually, makeSwimFleet, stopTogether } from "../../swimFleet.ts"
 /** Agents n1 to n3 beside the replicas db1 to db3, of which db1 leads; n4 looks after none. */
 const startStore = Effect.fnUntraced(function* (
   trust: { readonly keys: ReadonlyArray<string> } | { readonly plaintext: true },
-  strategy: "leased" | "none" = "none",
+  strategy: "voters" | "none" = "none",
   interval = "20ms",
   group = "orders"
 ) {
@@ -52,7 +52,7 @@ const startStore = Effect.fnUntraced(function* (
   const run = (node: string, ...args: ReadonlyArray<string>) =>
     runCommand([...args, "--endpoint", Context.get(at(node), ApiServer).url])
   for (const node of ["n1", "n2", "n3", "n4"])
-    yield* eventually(run(node, "store"), ({ out }) => voters.every((id) => new RegExp(`${id} .*n\\d`).test(out)))
+    yield* eventually(run(node, "engine"), ({ out }) => voters.every((id) => new RegExp(`${id} .*n\\d`).test(out)))
   return { at, run, world: Context.get(world, InMemoryGroups) }
 })
 
@@ -132,7 +132,7 @@ describe("coterie leader GROUP --transfer NODE", () => {
 
   it.effect("--stay has the agents keep it there, until the next handover by hand", () =>
     Effect.gen(function* () {
-      const { at, run } = yield* startStore({ keys: [newSwimKey()] }, "leased")
+      const { at, run } = yield* startStore({ keys: [newSwimKey()] }, "voters")
       const decided = (node: string, sentence: RegExp) =>
         eventually(Context.get(at(node), AgentServices).events.recent({ limit: 1000 }), (events) =>
           events.some((event) => event._tag === "notice" && sentence.test(event.reason))
@@ -165,7 +165,7 @@ describe("coterie leader GROUP --transfer NODE", () => {
   it.effect("pins and unpins a group with a long name", () =>
     Effect.gen(function* () {
       const group = `orders/${"x".repeat(300)}/eu`
-      const { run } = yield* startStore({ keys: [newSwimKey()] }, "leased", "200ms", group)
+      const { run } = yield* startStore({ keys: [newSwimKey()] }, "voters", "200ms", group)
       yield* eventually(run("n4", "pin", "group", group, "n2"), ({ exit }) => Exit.isSuccess(exit))
       assert.match((yield* run("n3", "pin")).out, /group orders\/x+~[0-9a-f]{16}~x+\/eu .*db2/)
       assert.isTrue(Exit.isSuccess((yield* run("n2", "unpin", "group", group)).exit))
@@ -202,7 +202,7 @@ describe("a handover of a group", () => {
 
   it.effect("goes by a drain or an undrain that another node has just confirmed", () =>
     Effect.gen(function* () {
-      const { run } = yield* startStore({ keys: [newSwimKey()] }, "leased", "200ms")
+      const { run } = yield* startStore({ keys: [newSwimKey()] }, "voters", "200ms")
       const transfer = run("n1", "leader", "orders", "--transfer", "n3")
       yield* eventually(run("n2", "drain", "n3"), ({ exit }) => Exit.isSuccess(exit))
       assert.include(JSON.stringify((yield* transfer).exit), "n3 is draining")

@@ -27,7 +27,7 @@ const startPrograms = Effect.gen(function* () {
         deadAfter: "3s",
         peers: [{ id: "n1" }, { id: "n2" }]
       },
-      election: { strategy: "leased" }
+      election: { strategy: "voters" }
     })
   )
   for (const agent of agents) {

@@ -62,7 +62,7 @@ describe("right after a fault", () => {
 describe("agents that have a majority and no leader", () => {
   it.effect("are a trouble once an election has had its time", () =>
     Effect.gen(function* () {
-      const fleet = yield* startFleet({ election: { strategy: "quorum" } })
+      const fleet = yield* startFleet({ election: { strategy: "voters" } })
       yield* fleet.looks(1)
       const blocks = fleet.agentAt("far")
       const stuck = {

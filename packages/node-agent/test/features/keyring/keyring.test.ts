@@ -102,7 +102,7 @@ describe("the keyring of an agent", () => {
           const { rings } = (yield* send("/v1/keyring")).body as KeyringReport
           assert.lengthOf(rings[0]?.keys ?? [], 1)
         }),
-      { ...onSwim, api: { ops: "127.0.0.1:0", allowRemoteDrain: true } }
+      { ...onSwim, api: { ops: "127.0.0.1:0", allowRemoteChanges: true } }
     )
   )
 

@@ -55,7 +55,7 @@ const makeFleet = Effect.gen(function* () {
         Effect.map(runCommand([...line.split(" "), "--endpoint", Context.get(agent, ApiServer).url]), ({ out }) => out)
     }
   })
-  return { start, byLease: { strategy: "lease", store: `sqlite:${join(folder, "lease.db")}` } as const }
+  return { start, byLease: { strategy: "store", store: `sqlite:${join(folder, "lease.db")}` } as const }
 })
 
 type Started = Effect.Success<ReturnType<Effect.Success<typeof makeFleet>["start"]>>
@@ -74,7 +74,7 @@ const quietly = Effect.provideService(References.MinimumLogLevel, "None")
 const refusal = (election: Election) =>
   Effect.map(Effect.flip(configOf("n1", "state", election)), ({ message }) => message)
 
-describe("election.strategy: lease", () => {
+describe("election.strategy: store", () => {
   it.effect("takes over the voters' decisions as the manual says, and then nodes come and go without an edit", () =>
     Effect.gen(function* () {
       const { byLease, start } = yield* makeFleet
@@ -111,10 +111,10 @@ describe("election.strategy: lease", () => {
     Effect.gen(function* () {
       const { start } = yield* makeFleet
       const [port] = yield* Effect.promise(() => freePorts(1))
-      const agent = yield* start("n1", { strategy: "lease", store: `etcd:http://127.0.0.1:${port}` })
+      const agent = yield* start("n1", { strategy: "store", store: `etcd:http://127.0.0.1:${port}` })
       yield* eventually(agent.run("status"), (said) => said.includes("their lease store does not answer"))
       const failure = yield* Effect.flip(
-        start("n2", { strategy: "lease", store: "postgres://u:secret@127.0.0.1,127.0.0.2/db" })
+        start("n2", { strategy: "store", store: "postgres://u:secret@127.0.0.1,127.0.0.2/db" })
       )
       assert.match(failure.message, /election\.store/)
       assert.notInclude(failure.message, "secret")
@@ -124,9 +124,9 @@ describe("election.strategy: lease", () => {
   it.effect("needs a store and no voters, and no other strategy takes a store", () =>
     Effect.gen(function* () {
       const store = "sqlite:lease.db"
-      assert.include(yield* refusal({ strategy: "lease" }), 'is required by strategy "store"')
-      assert.include(yield* refusal({ strategy: "lease", store: "10.0.0.1:2379" }), "must begin with etcd:http")
-      assert.include(yield* refusal({ strategy: "lease", store, voters: ["n1"] }), 'is not used by strategy "store"')
+      assert.include(yield* refusal({ strategy: "store" }), 'is required by strategy "store"')
+      assert.include(yield* refusal({ strategy: "store", store: "10.0.0.1:2379" }), "must begin with etcd:http")
+      assert.include(yield* refusal({ strategy: "store", store, voters: ["n1"] }), 'is not used by strategy "store"')
       assert.include(yield* refusal({ voters: ["n1"], store }), 'is not used by strategy "voters"')
     })
   )

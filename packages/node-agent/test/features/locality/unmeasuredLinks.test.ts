@@ -11,7 +11,7 @@ describe("while only the far leader's links are measured", () => {
       const { looks, run } = yield* startFleet({ nodes: ["far"], options: { minRounds: 1 } })
       yield* looks(3)
       const json = (...args: Array<string>) => Effect.map(run([...args, "--json"]), ({ out }) => out)
-      assert.deepStrictEqual(times(yield* json("store"), "writeMs"), ["256"])
+      assert.deepStrictEqual(times(yield* json("engine"), "writeMs"), ["256"])
       const why = yield* json("why", "group", "db")
       assert.deepStrictEqual(times(why, "(?:score|commit)Millis"), ["256", "256"])
     })

@@ -2,6 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
 import { AgentServices } from "../../builtInAgent.ts"
+import { temporaryFolder } from "../../temporaryFolder.ts"
 import { type Answer, withAgent } from "../../api/withAgent.ts"
 
 type Send = (path: string, init?: RequestInit) => Effect.Effect<Answer>
@@ -53,15 +54,17 @@ describe("a handover of the agents' leadership", () => {
     )
   )
 
-  it.live("is not supported by the strategy quorum", () =>
-    withAgent(
-      (send) =>
-        Effect.gen(function* () {
-          const answer = yield* post(send, "/v1/leader/transfer", { to: "n2" })
-          assert.strictEqual(answer.status, 409)
-          assert.deepInclude(answer.body, { reason: "unsupported" })
-        }),
-      { election: { strategy: "quorum" } }
+  it.live("is not supported by the strategy store", () =>
+    Effect.flatMap(temporaryFolder, (folder) =>
+      withAgent(
+        (send) =>
+          Effect.gen(function* () {
+            const answer = yield* post(send, "/v1/leader/transfer", { to: "n2" })
+            assert.strictEqual(answer.status, 409)
+            assert.deepInclude(answer.body, { reason: "unsupported" })
+          }),
+        { election: { strategy: "store", store: `sqlite:${folder}/lease.db` } }
+      )
     )
   )
 

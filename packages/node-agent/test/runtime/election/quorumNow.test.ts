@@ -18,7 +18,7 @@ describe("the quorum of the agents", () => {
         start(id, {
           // An election hears of a voter for so long after it has gone.
           membership: { keys, peers, mode: "swim", profile: "local", interval: "20ms", deadAfter: "1m" },
-          election: { strategy: "leased" }
+          election: { strategy: "voters" }
         })
       const blocks = Context.get(yield* agent("n1"), AgentServices)
       yield* agent("n2")

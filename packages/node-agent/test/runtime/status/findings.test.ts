@@ -6,6 +6,7 @@ import { ApiServer, defineFeature, EventLog, makeAgent, type ProblemSource, Stat
 import { builtInFeatures } from "../../../src/features/builtIn.ts"
 import { allRules } from "../../../src/features/check/explain/runExplain.ts"
 import { eventually } from "../../swimFleet.ts"
+import { temporaryFolder } from "../../temporaryFolder.ts"
 
 /** Its peer never starts, so the two voters have no majority. */
 const startAlone = Effect.fnUntraced(
@@ -14,11 +15,10 @@ const startAlone = Effect.fnUntraced(
     const agent = makeAgent([defineFeature({ name: "backups", layer })])
     const config = yield* agent.configFrom({
       cluster: "test",
-      node: { id: "n1" },
+      node: { id: "n1", stateFolder: yield* temporaryFolder },
       api: { ops: "127.0.0.1:0" },
       peer: { listen: "127.0.0.1:0" },
       membership: { interval: "100ms", peers: [{ id: "n2", address: "http://127.0.0.1:1" }] },
-      election: { strategy: "quorum" },
       diagnosis: { ignore }
     })
     const services = yield* Layer.build(agent.layer(config))

@@ -15,13 +15,13 @@ const unknownFailOver = Duration.seconds(30)
  */
 export const timingOf = Effect.fnUntraced(function* ({ interval, wait }: Pick<ShardsOptions, "interval" | "wait">) {
   const { failOver = unknownFailOver, termsFence } = yield* Election
-  if (termsFence === false)
+  if (!termsFence)
     return yield* Effect.die(
       new OptionInvalid({
         of: "Shards",
         option: "Election",
         detail:
-          "needs an election with fencing tokens, LeasedQuorumElection or LeaseElection: with QuorumElection a shard could run in two processes"
+          "needs an election with fencing tokens, LeasedQuorumElection or LeaseElection: without them, a shard could run in two processes"
       })
     )
   const timing = shardTiming({

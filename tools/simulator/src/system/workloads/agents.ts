@@ -35,7 +35,7 @@ export const agents: Workload<typeof Api> = {
       hosts,
       args: ["agent", "--config", configFile],
       leaseMillis,
-      leaseName: settings.election.strategy === "lease" ? "coterie/app" : undefined,
+      leaseName: settings.election.strategy === "store" ? "coterie/app" : undefined,
       stopMillis: deadlineMillis,
       recoveryMillis: 60_000,
       main: async (process, api) => {
@@ -63,7 +63,7 @@ export const agents: Workload<typeof Api> = {
 const drawSettings = ({ random, store }: World) => ({
   mode: random.pick(["advise", "act"] as const),
   membership: random.pick(["heartbeat", "swim"]),
-  election: random.chance(0.7) ? { strategy: "leased" } : { strategy: "lease", store: store.url }
+  election: random.chance(0.7) ? { strategy: "voters" } : { strategy: "store", store: store.url }
 })
 
 const writeConfig = (host: Host, hosts: ReadonlyArray<Host>, settings: ReturnType<typeof drawSettings>): void => {

@@ -72,7 +72,7 @@ const makePlatform = (world: World, hosts: ReadonlyArray<Host>, { accidents, haz
     hasFlags: random.chance(0.8),
     badShare: random.pick([0, 0.05, 0.2]),
     lateShare: random.pick([0, 0.3, 0.6]),
-    election: random.chance(0.7) ? { strategy: "leased" } : { strategy: "lease", store: store.url }
+    election: random.chance(0.7) ? { strategy: "voters" } : { strategy: "store", store: store.url }
   }
   world.log("run", JSON.stringify({ ...settings, accidents, hazards }))
   const platform = new Platform(world, settings)

@@ -23,15 +23,15 @@ const calmMillisMax = 60_000
 export const isSure = ({ leader, quorum }: VoterAnswer): boolean => leader !== null && quorum.present
 
 /**
- * A sure answer wins. Otherwise the newest term wins, if terms are fencing tokens. Among equals, an answer that names a
+ * A sure answer wins. Otherwise the newest term wins. Among equals, an answer that names a
  * leader wins, because a voter that is cut off names none.
  */
-export const bestAnswer = (answers: ReadonlyArray<VoterAnswer>, termsFence: boolean): VoterAnswer | undefined =>
+export const bestAnswer = (answers: ReadonlyArray<VoterAnswer>): VoterAnswer | undefined =>
   answers
     .toSorted(
       (one, other) =>
         Number(isSure(one)) - Number(isSure(other)) ||
-        (termsFence ? one.term - other.term : 0) ||
+        one.term - other.term ||
         Number(one.leader !== null) - Number(other.leader !== null)
     )
     .at(-1)

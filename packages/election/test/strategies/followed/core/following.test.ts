@@ -26,8 +26,7 @@ it("all followers together ask about 100 times a second at most", () => {
 it("a sure answer counts, then the newest term, then an answer that names a leader", () => {
   const newer = { ...cutOff, term: 5 }
   const naming = { ...cutOff, leader: "n1" }
-  assert.strictEqual(bestAnswer([sure, newer], true), sure)
-  assert.strictEqual(bestAnswer([newer, naming], true), newer)
-  assert.strictEqual(bestAnswer([naming, newer], false), naming)
-  assert.isUndefined(bestAnswer([], true))
+  assert.strictEqual(bestAnswer([sure, newer]), sure)
+  assert.strictEqual(bestAnswer([newer, naming]), newer)
+  assert.isUndefined(bestAnswer([]))
 })

@@ -10,7 +10,6 @@ const runCert = Effect.promise(() => import("./runCert.ts"))
 
 const commonFlags = (days: number) => ({
   folder: Flag.String("folder").pipe(
-    Flag.withAlias("directory"),
     Flag.withMetavar("DIRECTORY"),
     Flag.withDescription("The directory of ca.pem and ca.key, and of new files (default: the current one)"),
     Flag.withDefault(".")

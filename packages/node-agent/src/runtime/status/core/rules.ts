@@ -25,18 +25,15 @@ export const agentDown = rule({
 export const twoLeaders = rule({
   code: "agent.twoLeaders",
   level: "problem",
-  detect: ({ leaders }: { readonly leaders: ReadonlyArray<string>; readonly strategy: string }) =>
+  detect: ({ leaders }: { readonly leaders: ReadonlyArray<string> }) =>
     leaders.length < 2 ? [] : [about(listed(leaders.toSorted()))],
   summary: ({ subject }) => `the agents ${subject} lead at the same time`,
-  remedy: (_, { strategy }) =>
-    strategy === "quorum"
-      ? "election.strategy quorum allows that during election.cooldown and under network faults; set it to voters on every agent"
-      : "run coterie why leader at each of them, and give all agents the same voters, election settings and lease store",
+  remedy: () => "run coterie why leader at each of them, and give all agents the same voters, election settings and lease store",
   page: {
     meaning:
-      "Several agents act as the leader, so they may make conflicting moves. The strategy `quorum` does not rule that out. Under the others, the agents' configurations differ, or a state directory or the lease store has lost data.",
+      "Several agents act as the leader, so they may make conflicting moves. The agents' configurations differ, or a state directory or the lease store has lost data.",
     seen: "`status` asks every voter whether it leads, and asks again if several do. A leader does the same every 30 s. Agents of release 1.1.0 and earlier don't respond.",
-    remedy: "Use `election.strategy: voters` or `store`. Give all agents the same voters and election settings."
+    remedy: "Give all agents the same voters and election settings."
   }
 })
 

@@ -22,7 +22,7 @@ describe("an agent whose name differs from the listed one by its case", () => {
       const agent = (id: string) =>
         start(id, {
           membership: { keys, peers, mode: "swim", profile: "local", interval: "20ms", deadAfter: "1s" },
-          election: { strategy: "leased" }
+          election: { strategy: "voters" }
         })
       const misnamed = yield* Scope.make()
       const agents = [

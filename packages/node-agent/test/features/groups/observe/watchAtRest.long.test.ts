@@ -44,8 +44,7 @@ const startFleet = Effect.gen(function* () {
       node: { id, stateFolder },
       api: { ops: "127.0.0.1:0" },
       peer: { listen: "127.0.0.1:0" },
-      membership: { seeds: [addressOf("n1")], plaintext: true, peers: voters.map((id) => ({ id })) },
-      election: { strategy: "quorum" }
+      membership: { seeds: [addressOf("n1")], plaintext: true, peers: voters.map((id) => ({ id })) }
     })
     const counting = Effect.map(network.endpoint(addressOf(id)), (endpoint) =>
       SwimTransport.of({
