@@ -30,8 +30,6 @@ export {
 } from "./ConsensusGroups.ts"
 export {
   type TransferSteps,
-  handOver,
-  type HandOver,
   transferLeadership,
   type SentFailure,
   type StepDownWish,

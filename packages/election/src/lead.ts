@@ -8,7 +8,6 @@ import { checkLogger, layerLogger } from "@coterie/membership/programLogger"
 import { Cause, Duration, Effect, Exit, Fiber, Layer } from "effect"
 
 import { Election } from "./Election.ts"
-import { makeScheduledJobs } from "./jobs/scheduledJobs.ts"
 import { checkSignal } from "./lead/checkSignal.ts"
 import { checkLeadOptions, electionAt, type LeadOptions } from "./lead/electionAt.ts"
 import { refuseShards } from "./lead/holderAddress.ts"
@@ -19,7 +18,6 @@ import { untilProcessStops } from "./lead/untilProcessStops.ts"
 import { type LeaderHandle, makeHandle } from "./leadership/leaderHandle.ts"
 import type { LeaseStore } from "./stores/LeaseStore.ts"
 
-export { type JobOptions } from "./jobs/scheduledJobs.ts"
 export { type LeadOptions } from "./lead/electionAt.ts"
 export { type ProgramLogger } from "@coterie/membership/programLogger"
 export { type Leading } from "./lead/promiseWork.ts"
@@ -62,15 +60,14 @@ export const joinElection = (options: LeadOptions): Promise<LeaderHandle> =>
     }
     const logError = (message: string, cause: unknown) =>
       Effect.runSync(Effect.provide(Effect.logError(message, cause), layerLogger(options.logger)))
-    const { runOnce, serve } = makeScheduledJobs(options.store)
-    const { follow, handle, hold } = makeHandle({ runOnce, stop }, logError)
+    const { follow, handle, hold } = makeHandle(stop, logError)
     let hasJoined = false
     const watch = (election: Election["Service"]) => {
       hasJoined = true
       resolve(handle)
       return follow(election)
     }
-    const ended: Promise<void> = run(options, { run: hold, watch, serve, stopped: stopped.signal }).then(
+    const ended: Promise<void> = run(options, { run: hold, watch, stopped: stopped.signal }).then(
       () => resolve(handle),
       (cause: unknown) => (hasJoined ? logError("this process has left the election", cause) : reject(cause))
     )
@@ -84,8 +81,6 @@ interface Program<A> {
   readonly guardStore?: (store: LeaseStore["Service"]) => LeaseStore["Service"]
   /** Runs beside the work, also while another process leads. */
   readonly watch?: (election: Election["Service"]) => Effect.Effect<void>
-  /** The same, but a handover waits until its interruption has ended. */
-  readonly serve?: (name: string, handOver: Duration.Duration) => Effect.Effect<never, never, Election>
   /** Stops, as `options.signal` does. */
   readonly stopped?: AbortSignal
 }
@@ -104,11 +99,7 @@ const run = async <A>(options: LeadOptions, program: Program<A>): Promise<A | un
   const afterStop = (time: Duration.Duration) => Effect.andThen(untilAborted(signal), Effect.sleep(time))
   try {
     if (isStopped()) return undefined
-    const leading = Effect.raceFirst(
-      // First, so that jobs are served by the time the handle says that it leads.
-      program.serve?.(name, handOver) ?? Effect.never,
-      takePart(name, program, { handOver, giveUp: afterStop(handOver) })
-    ).pipe(
+    const leading = takePart(name, program, { handOver, giveUp: afterStop(handOver) }).pipe(
       Effect.provide(Layer.provideMerge(electionAt(options, program.guardStore), layerLogger(options.logger))),
       (effect) => Effect.runFork(effect, { signal })
     )

@@ -81,7 +81,7 @@ export class LeaderLocality extends Context.Service<
      * that no pass has evaluated under its present leader. A voter that depends on an unmeasured link is left out.
      * Undefined under `nearestPeer`, which measures too little.
      */
-    scores?(status: GroupStatus): Effect.Effect<Readonly<Record<string, number>> | undefined>
+    scores(status: GroupStatus): Effect.Effect<Readonly<Record<string, number>> | undefined>
     /**
      * Explains the newest decision about the group: numbers, rule, and what stands in the way. Fails with `NotDecided`
      * before the first one.
@@ -116,7 +116,7 @@ export class LeaderLocality extends Context.Service<
      * there costs at most `maxDetour` more than at the best replica. Other policies ignore preferences. Groups in
      * `pinned` are pinned by an operator: every policy honours them, whatever a write costs.
      */
-    wantLeaders?(
+    wantLeaders(
       wanted: ReadonlyMap<string, string>,
       maxDetour: Duration.Input,
       pinned?: ReadonlySet<string>
@@ -126,7 +126,7 @@ export class LeaderLocality extends Context.Service<
      * has not begun is judged again. Options that are left out keep their values. An invalid option is a defect
      * (`OptionInvalid`).
      */
-    reconfigure?(options: Pick<LocalityOptionsInput, AdjustableOption>): Effect.Effect<void>
+    reconfigure(options: Pick<LocalityOptionsInput, AdjustableOption>): Effect.Effect<void>
     /** Forgets the group's attempts, back-offs and cooldown on this node, and so ends `frozen`. */
     forgetAttempts(group: string): Effect.Effect<void>
   }

@@ -59,8 +59,8 @@ export const LocalityOptions = Schema.Struct({
   transferTimeout: duration("60 seconds"),
   /** `advise` only reports what it would do, and `act` also moves leaders. Default `advise`. */
   mode: withDefault(LocalityMode, "advise"),
-  /** The rule that chooses the leader. Default `nearestPeer`. */
-  policy: withDefault(PolicyName, "nearestPeer"),
+  /** The rule that chooses the leader. Default `quorumLatency`. */
+  policy: withDefault(PolicyName, "quorumLatency"),
   /** Except with `nearestPeer`: how many passes in a row must want the same transfer, 1 to 1000. Default 3. */
   persistenceRounds: count(3, 1000),
   /** Except with `nearestPeer`: how long the same transfer must be wanted. Default 60 s. */

@@ -16,7 +16,6 @@ export type { Distance, QuorumView, QuorumVoter, RequestOrigin } from "./placeme
 export { staticPreference } from "./placement/core/policy/staticPreference.ts"
 export { type GuardState, type TransferAttempt, unguarded } from "./placement/core/transfer/transferGuards.ts"
 export {
-  Decision,
   PlacementDecision,
   EngineErrorKind,
   HandOverOutcome,

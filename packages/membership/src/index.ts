@@ -14,7 +14,7 @@ export {
   type RefusalReason
 } from "./heartbeat/HeartbeatMessage.ts"
 export { HeartbeatOptions, HeartbeatOptionsInvalid, type HeartbeatOptionsInput } from "./heartbeat/HeartbeatOptions.ts"
-export { type HeartbeatPiggyback, type HeartbeatRider, Heartbeats } from "./heartbeat/Heartbeats.ts"
+export { type HeartbeatPiggyback, Heartbeats } from "./heartbeat/Heartbeats.ts"
 export {
   type HeartbeatHandler,
   HeartbeatTransport,

@@ -51,18 +51,18 @@ export class Health extends Context.Service<
     /** One check for the event loop and one for each watched loop; one more, which fails, once a loop has died. */
     readonly liveness: Effect.Effect<ReadonlyArray<{ readonly name: string; readonly ok: boolean }>>
     /** The checks of `addReadinessCheck`. */
-    readonly readiness?: Effect.Effect<ReadonlyArray<{ readonly name: string; readonly ok: boolean }>>
+    readonly readiness: Effect.Effect<ReadonlyArray<{ readonly name: string; readonly ok: boolean }>>
     /** Makes `/health/ready` fail while `isReady` is false. It must answer from memory, and anyone may read `name`. */
-    addReadinessCheck?(name: string, isReady: Effect.Effect<boolean>): Effect.Effect<void>
+    addReadinessCheck(name: string, isReady: Effect.Effect<boolean>): Effect.Effect<void>
     /** Watches a loop by the metrics that count its steps. */
     watchLoop(loop: WatchedLoop): Effect.Effect<void>
     /** Reports that a background loop has died; the agent does not recover from that. */
-    noteDeadLoop?(cause: Cause.Cause<unknown>): Effect.Effect<void>
+    noteDeadLoop(cause: Cause.Cause<unknown>): Effect.Effect<void>
     /**
      * Waits until a loop has died. A program that embeds the agent should then end, or close the agent and build a new
      * one.
      */
-    readonly deadLoop?: Effect.Effect<Cause.Cause<unknown>>
+    readonly deadLoop: Effect.Effect<Cause.Cause<unknown>>
     readonly drainState: Effect.Effect<DrainState>
     /**
      * Starts a drain: readiness answers 503, the other members are informed, and leadership is transferred. Idempotent.
@@ -72,21 +72,21 @@ export class Health extends Context.Service<
     /** Makes this node ready again, unless an operator has drained it. Does nothing if it is ready. */
     readonly cancelDrain: Effect.Effect<void>
     /** Keeps this node draining for as long as an operator's drain is in force, regardless of `drain` and `cancelDrain`. */
-    followDecision?(drained: boolean): Effect.Effect<void>
+    followDecision(drained: boolean): Effect.Effect<void>
     /**
      * Registers what a drain does besides turning readiness off. If this node is draining already, `begin` runs at
      * once.
      */
-    onDrain?(actions: DrainActions): Effect.Effect<void>
+    onDrain(actions: DrainActions): Effect.Effect<void>
     /** Waits for the rest of `readinessDelay`, and then for each `finish` of `onDrain`. */
-    readonly finishDrain?: Effect.Effect<void>
+    readonly finishDrain: Effect.Effect<void>
     /** Asks the daemon to drain and end with exit code 0, as on SIGTERM. `reason` goes into its log. */
-    requestStop?(reason: string): Effect.Effect<void>
+    requestStop(reason: string): Effect.Effect<void>
     /**
      * Waits for `requestStop`, and gives its reason. A program that embeds the agent should then run `drain` and close
      * the agent.
      */
-    readonly stopRequested?: Effect.Effect<string>
+    readonly stopRequested: Effect.Effect<string>
     /** Announces the shutdown, which ends all streaming responses. */
     readonly stop: Effect.Effect<void>
     /** Waits until `stop`. */

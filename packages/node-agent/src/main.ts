@@ -15,8 +15,7 @@ const byTask: CommandsByTask = {
   "Balance slots and shards": ["rebalance", "shards", "shard"],
   "Hold things in place": ["pin", "unpin", "pause", "resume"],
   "Take nodes out": ["drain", "undrain", "replace", "decommission", "recommission", "recover-quorum"],
-  "About this program": ["help", "version", "completion"],
-  "Other names": ["store"]
+  "About this program": ["help", "version", "completion"]
 }
 
 /** Its command line: the bundled features, and the demo. */

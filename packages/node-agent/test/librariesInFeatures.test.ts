@@ -25,7 +25,7 @@ import {
   Planner,
   Rebalancer,
   ShardDirectory,
-  Shards
+  ShardKind
 } from "@coterie/rebalancer"
 import { withVirtualTime } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
@@ -41,6 +41,8 @@ import { ShardBalance } from "../src/features/rebalancer/shards/ShardBalance.ts"
 import { shards } from "../src/features/shards/feature.ts"
 import { eventually } from "./swimFleet.ts"
 import { temporaryFolder } from "./temporaryFolder.ts"
+
+const Rooms = ShardKind.make({ name: "rooms", shards: 4 })
 
 const mine = (layer) => defineFeature({ name: "mine", layer: () => layer })
 const whileLeading = (task) => Layer.effectDiscard(AgentElection.use((agents) => agents.whileLeading(task)))
@@ -77,7 +79,7 @@ const placeLeaders = LeaderLocality.layer().pipe(
   Layer.provide([EngineProbe.layer, HeartbeatRowExchange.layer]),
   Layer.provide(engine)
 )
-const rooms = Shards.layer({ name: "rooms", shards: 4, run: () => Effect.never })
+const rooms = Rooms.layer({ run: () => Effect.never })
 
 /** Four shards on node `x`, which `y` could share, and a dispatcher that records the token of each move. */
 const makeData = () => {
@@ -145,9 +147,9 @@ describe("a feature", () => {
     "before the feature shards": [drain, mine(rooms), shards],
     "without the feature shards": [drain, mine(Layer.merge(rooms, ShardDirectory.layer()))]
   }))
-    test(`runs Shards ${name}, and its coordinator hears of a drain`, function* () {
+    test(`runs shards ${name}, and its coordinator hears of a drain`, function* () {
       const agent = yield* start(features)
-      yield* Context.get(agent, Shards).ready
+      yield* Context.get(agent, Rooms).ready
       yield* drainNode(agent, "a")
       yield* eventually(Context.get(agent, ShardDirectory).spaces, ([space]) =>
         space.processes.some(({ condition }) => condition === "draining")

@@ -23,7 +23,7 @@ import type { Unchecked } from "./shards/kinds/messageCodec.ts"
 import { codecsOf, type Messages, type ShardKindOptions } from "./shards/kinds/Messages.ts"
 import type { ShardState, StateQuestion } from "./shards/model/ShardState.ts"
 import { makeClusterShards } from "./shards/node/clusterShards.ts"
-import type { FullShards } from "./shards/node/deferredShards.ts"
+import type { ShardsService } from "./shards/model/ShardsService.ts"
 import type { ShardsOptionsInput } from "./shards/node/layerOptions.ts"
 import { makeLocalShards } from "./shards/node/localShards.ts"
 import type { ShardCode } from "./shards/standbys/hostWork.ts"
@@ -143,7 +143,7 @@ function make(options: ShardKindOptions & { readonly rpcs?: AnyRpcGroup }): unkn
   const { name, shards } = checkKindOptions(options)
   const codecs = codecsOf(options)
   const methods = options.rpcs && methodsOf(options.rpcs)
-  const serviceOf = (built: FullShards) => ({ ...kindClient(built, codecs), ...entityService(methods ?? [], built) })
+  const serviceOf = (built: ShardsService) => ({ ...kindClient(built, codecs), ...entityService(methods ?? [], built) })
   const key = Context.Service<ShardsOf<string>, ReturnType<typeof serviceOf>>(`@coterie/rebalancer/ShardKind/${name}`)
 
   type Code = ShardCode<unknown, unknown, unknown>

@@ -7,6 +7,7 @@ export type {
   LeaderSettings
 } from "./planner/core/leaders/groups.ts"
 export { makeLeaderPlanner } from "./planner/core/leaders/leaderPlanner.ts"
+export { type Liveness, shouldKick } from "./sweep/core/liveness.ts"
 export { diffPlans, type PlanDifference } from "./planner/core/explain/diffPlans.ts"
 export { emptyFirst } from "./planner/core/emptyFirst.ts"
 export {
@@ -72,7 +73,6 @@ export { countMoves, reportPendingMoves, reportPlan, reportPlanning } from "./sw
 export { RebalancerOptions, type RebalancerOptionsInput } from "./sweep/RebalancerOptions.ts"
 export { readReplay, writeReplay } from "./planner/Replay.ts"
 export { ShardCallFailed, type ShardCallFailure } from "./shards/model/ShardCallFailed.ts"
-export { ShardCalls } from "./shards/kinds/ShardCalls.ts"
 export { ShardDirectory } from "./shards/node/ShardDirectory.ts"
 export {
   DirectoryUnavailable,
@@ -94,12 +94,10 @@ export type { EntityClient, EntityHandlers, EntityKindOptions, EntityOptions } f
 export type { ShardKindService } from "./shards/kinds/kindClient.ts"
 export type { KindLayer } from "./shards/kinds/kindLayers.ts"
 export type { ShardKindOptions } from "./shards/kinds/Messages.ts"
-export { Shards } from "./Shards.ts"
 export type { ShardAccount, ShardCallOptions, ShardOwner } from "./shards/model/ShardsService.ts"
 export { ShardsOptions } from "./shards/model/ShardsOptions.ts"
-export type { ShardsOptionsInput, StatefulShardsOptions } from "./shards/node/layerOptions.ts"
+export type { ShardsOptionsInput } from "./shards/node/layerOptions.ts"
 export { CatchUpFailed, type OwnedState, type ShardState, type StateQuestion } from "./shards/model/ShardState.ts"
-export { ShardStreams } from "./shards/kinds/ShardStreams.ts"
 export { ShardsStopped } from "./shards/model/ShardsStopped.ts"
 export { explainSkip, SkipReason, SweepAction, SweepDecision, SweepTrigger } from "./sweep/SweepDecision.ts"
 export {

@@ -2,7 +2,7 @@
  * Shards for programs that do not use Effect: an async function that runs for each shard, in one process at a time.
  *
  * The options say how the processes find each other, and nothing else needs to be set up. It is built on
- * `Shards.layer`.
+ * a `ShardKind`.
  */
 import { untilProcessStops } from "@coterie/election/lead/untilProcessStops"
 import { untilAborted } from "@coterie/election/untilAborted"

@@ -3,7 +3,8 @@ import type { Membership, PeerCalls } from "@coterie/membership"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Deferred, Duration, Effect, Exit, Fiber, Layer, Logger, Option, Schema, Scope, Stream } from "effect"
 
-import { ShardCalls, ShardKind, ShardLease, Shards, ShardStreams } from "../src/index.ts"
+import { ShardKind, ShardLease } from "../src/index.ts"
+import { bare, BareShards } from "./support/BareShards.ts"
 import { keyOfShard } from "./support/keyOfShard.ts"
 import { finish, makeGround, until } from "./support/shardProcesses.ts"
 
@@ -201,17 +202,16 @@ const makeNodes = Effect.gen(function* () {
 })
 
 describe("a kind in a cluster", () => {
-  it.effect("serves and calls the same shards as Shards and ShardCalls do", () =>
+  it.effect("serves and calls the same shards as a process without schemas does", () =>
     Effect.gen(function* () {
       const Visit = Schema.Struct({ at: Schema.Date, by: Schema.NonEmptyString })
       const Visits = ShardKind.make({ name: "visits", shards: 4, request: Visit, reply: Visit, error: RoomFull })
-      const calls = ShardCalls.make<unknown, unknown, RoomFull>()
       const handler =
         (by) =>
         ({ question }) =>
           question.by === "crowd" ? Effect.fail(new RoomFull({ seats: 8 })) : Effect.succeed({ at: question.at, by })
       const start = yield* makeNodes
-      const old = yield* start("a", Shards.layer({ name: "visits", shards: 4, run: () => calls.answer(handler("a")) }))
+      const untyped = yield* start("a", BareShards.layer({ name: "visits", shards: 4, run: () => bare.answer(handler("a")) }))
       const typed = yield* start("b", Visits.layer({ run: () => Visits.answer(handler("b")) }))
       const client = yield* start("c", Visits.layer())
       yield* client.run(Visits.use(({ ready }) => ready))
@@ -222,8 +222,8 @@ describe("a kind in a cluster", () => {
       assert.deepStrictEqual(new Set(owners.map(({ owner }) => owner)), new Set(["a", "b"]))
       for (const [index, key] of keys.entries()) {
         const reply = { at, by: owners[index].owner }
-        assert.deepStrictEqual(yield* old.run(calls.call(key, { at, by: "ann" })), reply)
-        const { error } = yield* old.run(Effect.flip(calls.call(key, { at, by: "crowd" })))
+        assert.deepStrictEqual(yield* untyped.run(bare.call(key, { at, by: "ann" })), reply)
+        const { error } = yield* untyped.run(Effect.flip(bare.call(key, { at, by: "crowd" })))
         assert.instanceOf(error, Error)
         assert.deepInclude(error, { name: "RoomFull", _tag: "RoomFull", seats: 8 })
         for (const node of [typed, client]) {
@@ -232,7 +232,7 @@ describe("a kind in a cluster", () => {
         }
       }
       const checked = keys[owners.findIndex(({ owner }) => owner === "b")]
-      const refusal = yield* old.run(Effect.flip(calls.call(checked, { at, by: "" })))
+      const refusal = yield* untyped.run(Effect.flip(bare.call(checked, { at, by: "" })))
       assert.strictEqual(refusal.outcome, "notRun")
       assert.include(refusal.detail, `["by"]`)
     })
@@ -265,54 +265,5 @@ describe("a kind in a cluster", () => {
       yield* finish(nodes[names.indexOf(owner)].stop)
       assert.strictEqual(yield* Fiber.join(calling), expected)
     })
-  )
-})
-
-describe("the work of Shards", () => {
-  const calls = ShardCalls.make<unknown, unknown, unknown>()
-  const streams = ShardStreams.make()
-  const relay = (name) =>
-    Shards.layerLocal({
-      name,
-      shards: 4,
-      run: () =>
-        Effect.all([
-          streams.stream(() => Stream.make(name)),
-          calls.answer(({ question }) =>
-            question === "ask"
-              ? Effect.all([calls.call("other", null), Stream.runCollect(streams.subscribe("other", null))])
-              : Effect.succeed(name)
-          )
-        ])
-    })
-
-  it.effect("calls its own shards", () =>
-    Effect.map(Effect.provide(calls.call("key", "ask"), relay("rooms")), (reply) =>
-      assert.deepStrictEqual(reply, ["rooms", ["rooms"]])
-    )
-  )
-
-  it.effect("calls the Shards that its layer is given instead, if there is one", () =>
-    Effect.map(Effect.provide(calls.call("key", "ask"), Layer.provide(relay("rooms"), relay("users"))), (reply) =>
-      assert.deepStrictEqual(reply, ["users", ["users"]])
-    )
-  )
-})
-
-const readyWith = (open) =>
-  Effect.provide(
-    Users.use(({ ready }) => ready),
-    Users.layerLocal({ state: { open, catchUp: () => Effect.succeed(0) }, run: () => Effect.never })
-  )
-
-describe("ready of layerLocal", () => {
-  it.effect("waits until the state has loaded", () =>
-    Effect.map(finish(readyWith(() => Effect.sleep("2 seconds"))), ([took]) => assert.isAtLeast(took, 1990))
-  )
-
-  it.effect("dies with the last error if it never does", () =>
-    Effect.map(finish(Effect.exit(readyWith(() => Effect.fail("no such table")))), ([, exit]) =>
-      assert.deepStrictEqual(exit, Exit.die("no such table"))
-    )
   )
 })

@@ -19,7 +19,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, Layer, Logger } from "effect"
 import { TestClock } from "effect/testing"
 
-import { Planner, Rebalancer, Shards } from "../src/index.ts"
+import { Planner, Rebalancer, ShardKind } from "../src/index.ts"
 
 const voters = ["a", "b", "c"]
 const memberships = {
@@ -44,8 +44,9 @@ const memberships = {
       )
   )
 }
+const Rooms = ShardKind.make({ name: "rooms", shards: 6 })
 const withShards = (election) =>
-  Layer.provide(Shards.layer({ name: "rooms", shards: 6, run: () => Effect.never }), election)
+  Layer.provide(Rooms.layer({ run: () => Effect.never }), election)
 const buildFresh = (layer) => Layer.build(Layer.fresh<never, never, never>(layer))
 const stacks = {
   "shards over voters": () =>
@@ -53,9 +54,7 @@ const stacks = {
   "shards over a store": (self, store) =>
     withShards(Layer.provide(LeaseElection.layer({ self }), Layer.succeedContext(store))),
   "local shards with a slow cleanup": () =>
-    Shards.layerLocal({
-      name: "rooms",
-      shards: 2,
+    Rooms.layerLocal({
       run: () => Effect.addFinalizer(() => Effect.sleep("1 second"))
     })
 }
@@ -88,7 +87,7 @@ for (const [name, nodes, election] of [
       const task = leaderTask(LeaderLease.use(({ term }) => Effect.die(terms.add(term))))
       const run = () => Effect.sync(() => starts++)
       for (const self of nodes) {
-        const shards = Shards.layer({ name: "rooms", shards: 6, ...(self === "a" && { run }) })
+        const shards = Rooms.layer({ ...(self === "a" && { run }) })
         yield* buildFresh(
           Layer.merge(shards, task).pipe(Layer.provide(election(self)), Layer.provide(membership(self)))
         )

@@ -1,6 +1,6 @@
 /** What the types of kinds of shards accept and refuse. `packages:try` compiles this file against the packed types. */
 // @effect-diagnostics missingEffectContext:off missingEffectError:off
-import { ShardCalls, ShardKind, Shards } from "@coterie/rebalancer"
+import { ShardKind } from "@coterie/rebalancer"
 import { testShards } from "@coterie/rebalancer/testShards"
 import { Console, Context, Effect, Layer, Schema, Stream } from "effect"
 
@@ -47,13 +47,9 @@ const users = Users.layerLocal({
 const greeting = Layer.succeed(Greeting, "hello")
 const both = Layer.provide(ShardKind.merge(rooms, users), greeting)
 
-const calls = ShardCalls.make<null, null>()
-const callsItself: Layer.Layer<Shards> = Shards.layerLocal({ name: "old", shards: 1, run: () => calls.call("a", null) })
-
 const answersUsers = Rooms.layerLocal({ run: () => Users.answer(() => Effect.succeed("")) })
 
 const neverRun = () => [
-  callsItself,
   Users.layer(),
   Users.layer({ capacity: 2, run: () => Effect.void }),
   testShards<string, number>({ shards: 1, run: async (_, { call }) => (await call("key", "text")).toFixed(0) }),

@@ -116,10 +116,4 @@ const watch = Effect.fnUntraced(function* <Reading extends { readonly status: Gr
   }
 })
 
-/**
- * @deprecated Renamed to `transferLeadership`.
- * @alias
- */
-export const handOver = transferLeadership
-/** @deprecated Renamed to `TransferSteps`. */
-export type HandOver<Reading extends { readonly status: GroupStatus }> = TransferSteps<Reading>
+

@@ -19,8 +19,7 @@ const skipped = (reason: string): NotRun => ({ _tag: "Skipped", reason })
 
 const judge = Effect.fnUntraced(function* (tick: Tick) {
   const { replace, ticks } = yield* readTicks(tick.job)
-  const context = { nowMillis: yield* Clock.currentTimeMillis, isCatchUp: false }
-  const verdict = isManual(tick) ? "due" : judgeTick(ticks, tick, context)
+  const verdict = isManual(tick) ? "due" : judgeTick(ticks, tick, yield* Clock.currentTimeMillis)
   const entry = isManual(tick) ? { ...tick, job: manualEntryOf(tick.job) } : tick
   const record = { ticks: [...ticks.filter(({ job }) => job !== entry.job), entry] }
   if (verdict !== "done") return { verdict, settled: undefined, replace, record }

@@ -4,7 +4,7 @@
  * Internal: this path is exported for `coterie lead --period`. Applications use `openJobs` of `@coterie/election/jobs`.
  */
 import { monotonicMillis } from "@coterie/membership"
-import { Clock, Duration, Effect, Schema, Semaphore } from "effect"
+import { Clock, Duration, Effect, Random, Schema, Semaphore } from "effect"
 
 import { Election } from "../Election.ts"
 import { LeaderLease, LeadershipLost } from "../leadership/LeaderLease.ts"
@@ -19,6 +19,16 @@ import type { TickLease } from "./tickLease.ts"
 
 export { type Ending, signed } from "./core/runs.ts"
 export { makeTickLease, type TickLease } from "./tickLease.ts"
+
+/** A tick of this job at this moment. */
+export const makeTick = Effect.fnUntraced(function* (job: string, period: Duration.Duration) {
+  return {
+    job,
+    atMillis: Math.round(yield* Clock.currentTimeMillis),
+    periodMillis: Math.round(Duration.toMillis(period)),
+    id: Math.abs(yield* Random.nextInt).toString(36)
+  } satisfies Tick
+})
 
 /** A tick, and what it needs to run. */
 interface TickRun<A extends Ending, E> {

@@ -126,8 +126,6 @@ export interface ShutdownHook {
   readonly ended: () => void
 }
 
-/** @deprecated Renamed to `ShutdownHook`. */
-export type Duty = ShutdownHook
 
 /**
  * A bundler such as that of Next.js may load this module twice. The first copy serves both, or each would take the

@@ -4,8 +4,6 @@ import { performance } from "node:perf_hooks"
 import { type Duration, Effect, Exit, Stream } from "effect"
 
 import { Election } from "../Election.ts"
-import type { JobOptions } from "../jobs/scheduledJobs.ts"
-import type { Leading } from "../lead/promiseWork.ts"
 import { LeaderLease } from "./LeaderLease.ts"
 
 /** Who leads, as one process knows it. */
@@ -31,16 +29,8 @@ export interface LeaderHandle {
    */
   readonly onChange: (listener: (state: LeaderState) => unknown) => () => void
   /**
-   * Runs a scheduled job in one process. Every process calls it at each tick of its own scheduler. On the leader, the
-   * promise settles as the job does. Elsewhere it resolves at once, and the process runs the job if it becomes the
-   * leader within a period and finds the tick unrecorded; a failure is then logged.
-   *
-   * @deprecated Use `openJobs` of `@coterie/election/jobs`. Here, a job runs only if the leader has it too.
-   */
-  readonly runOnce: (options: JobOptions, job: (leading: Leading) => unknown) => Promise<void>
-  /**
-   * Leaves the election, and resolves once leadership is handed over. It first waits up to `handOver` for running jobs,
-   * and until a second has passed since `isLeader()` last returned true.
+   * Leaves the election, and resolves once leadership is handed over. It first waits
+   * until a second has passed since `isLeader()` last returned true.
    */
   readonly stop: () => Promise<void>
 }
@@ -54,7 +44,7 @@ const quietMillis = 1000
 type LogError = (message: string, cause: unknown) => void
 
 /** A handle, the effect that keeps it true, and what tells it of other leaders. */
-export const makeHandle = (given: Pick<LeaderHandle, "runOnce" | "stop">, logError: LogError) => {
+export const makeHandle = (stop: LeaderHandle["stop"], logError: LogError) => {
   let own: { readonly token: number; readonly holds: () => boolean } | undefined
   let self: string | undefined
   let other: string | undefined
@@ -76,7 +66,7 @@ export const makeHandle = (given: Pick<LeaderHandle, "runOnce" | "stop">, logErr
     token: () => ask().token,
     leader: () => read().leader,
     onChange,
-    ...given
+    stop
   }
   const letGo = Effect.fnUntraced(function* (handOver: Duration.Duration) {
     own = undefined

@@ -96,8 +96,8 @@ export class LeaseStore extends Context.Service<
     renew(name: string, by: Holder): Effect.Effect<boolean, LeaseStoreError>
     /** Frees the lease for the next contender. Returns false in the same cases as `renew`. */
     release(name: string, by: Holder): Effect.Effect<boolean, LeaseStoreError>
-    /** Notes stored with the leases, if the store supports them. */
-    readonly notes?: LeaseNotes
+    /** Notes stored with the leases. */
+    readonly notes: LeaseNotes
     /** Whether leases and notes are still there after all contenders were stopped. Default false. */
     readonly survivesRestarts?: boolean
     /**

@@ -183,10 +183,4 @@ export const PlacementDecision = Schema.Struct({
 /** One decision: what was seen, what was done, why. */
 export type PlacementDecision = typeof PlacementDecision.Type
 
-/**
- * @deprecated Renamed to `PlacementDecision`.
- * @alias
- */
-export const Decision = PlacementDecision
-/** @deprecated Renamed to `PlacementDecision`. */
-export type Decision = PlacementDecision
+

@@ -87,7 +87,7 @@ export class PeerCalls extends Context.Service<
      * Like `answer`, but leaves the name free. It gets only the calls that no handler of `answer` and no earlier
      * default takes.
      */
-    readonly answerByDefault?: (
+    readonly answerByDefault: (
       name: string,
       handler: (from: NodeId, payload: Schema.Json) => Effect.Effect<Schema.Json>
     ) => Effect.Effect<void, never, Scope.Scope>

@@ -62,14 +62,13 @@ export class Heartbeats extends Context.Service<
     readonly deadAfterMillis: number
     /**
      * Sends an extra heartbeat to every peer now, and returns when each has replied or timed out. Use it for urgent
-     * news, such as a leader stepping down. Without it, news waits for the next round.
+     * news, such as a leader stepping down.
      */
-    readonly beatNow?: Effect.Effect<void>
+    readonly beatNow: Effect.Effect<void>
     /**
-     * Replaces the configured list; `configured` follows. Over SWIM only the voters matter. Without it, the list is
-     * fixed.
+     * Replaces the configured list; `configured` follows. Over SWIM only the voters matter.
      */
-    relist?(list: {
+    relist(list: {
       readonly peers: ReadonlyArray<{ readonly id: NodeId; readonly address?: string | undefined }>
       readonly voters: ReadonlyArray<NodeId> | undefined
     }): Effect.Effect<void>
@@ -78,5 +77,3 @@ export class Heartbeats extends Context.Service<
   }
 >()("@coterie/membership/Heartbeats") {}
 
-/** @deprecated Renamed to `HeartbeatPiggyback`. */
-export type HeartbeatRider = HeartbeatPiggyback

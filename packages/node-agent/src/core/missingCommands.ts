@@ -12,7 +12,7 @@ export const featureOfCommand: ReadonlyMap<string, string> = new Map(
     check: ["check", "explain"],
     decommission: ["decommission", "recommission", "recover-quorum", "replace"],
     drain: ["drain", "undrain", "pause", "resume", "pin", "unpin"],
-    groups: ["groups", "history", "engine", "store", "pin group", "unpin group"],
+    groups: ["groups", "history", "engine", "pin group", "unpin group"],
     init: ["init", "join", "cert"],
     jobs: ["jobs"],
     keyring: ["keyring"],

@@ -2,7 +2,7 @@
  * What the demo and its node processes say to each other: one JSON object a line, commands on the node's standard
  * input, reports on its standard output. The end of its input is the end of the node, so no node outlives the demo.
  */
-import { Decision } from "@coterie/locality"
+import { PlacementDecision } from "@coterie/locality"
 import { MemberState } from "@coterie/membership"
 import { Effect, Schema, Stream } from "effect"
 
@@ -83,7 +83,7 @@ export const NodeReport = Schema.TaggedUnion({
   /** The node could not start; it ends. */
   Failed: { detail: Schema.String },
   Status: { status: NodeStatus },
-  Decided: { decision: Decision },
+  Decided: { decision: PlacementDecision },
   /** A strong read and then a bounded one, both under this leader. */
   Read: { leader: Schema.String, strongMillis: Millis, boundedMillis: Millis },
   /** A write ended; `failure` says why it was not acknowledged. */

@@ -1,5 +1,5 @@
 /** One report of each kind, as an agent in some trouble would give it. */
-import { Decision } from "@coterie/locality"
+import { PlacementDecision } from "@coterie/locality"
 import { Schema } from "effect"
 
 import { GroupsReport, GroupTransferReport } from "../../src/features/groups/responses.ts"
@@ -30,7 +30,7 @@ const links = [
 ]
 
 /** A decision of each kind. */
-export const decisions: ReadonlyArray<Decision> = [
+export const decisions: ReadonlyArray<PlacementDecision> = [
   stay({ _tag: "notLeader", leader: "r2" }),
   stay({ _tag: "notLeader" }),
   stay({ _tag: "electing" }),
@@ -72,7 +72,7 @@ export const decisions: ReadonlyArray<Decision> = [
   transfer({ _tag: "moved", term: 8 }, { gainMillis: 0 }),
   transfer({ _tag: "movedElsewhere", leader: "r3" }, { untargeted: true }),
   transfer({ _tag: "failed", kind: "TimedOut", detail: "no answer within 10000 ms" })
-].map((decision) => Schema.decodeUnknownSync(Decision)(decision))
+].map((decision) => Schema.decodeUnknownSync(PlacementDecision)(decision))
 
 /** A report of each kind, by its schema's name. */
 export const reports = {

@@ -81,8 +81,3 @@ it.each([
 it("says that it ignores --endpoint beside an address", async () => {
   expect((await callProgram("check 127.0.0.1:1 --endpoint 127.0.0.1:2")).err).toMatch(/ignoring --endpoint.*\n.*:1;/)
 })
-
-it("keeps store as a name of engine", async () => {
-  const nowhere = "--endpoint 127.0.0.1:1"
-  expect(await callProgram(`store ${nowhere}`)).toEqual(await callProgram(`engine ${nowhere}`))
-})

@@ -16,7 +16,7 @@ const environment = { PROGRAM: join(dirname(program), "custom-engine.js"), ...sh
 const coterie = (...words: ReadonlyArray<string>) => run([...words, "--timeout", "60s"], environment)
 
 it(
-  "a user's engine passes check, init, status, store, the page's routes, SQL and decommission",
+  "a user's engine passes check, init, status, engine, the page's routes, SQL and decommission",
   { timeout: 300_000 },
   async () => {
     const [portA, portB, portC, ...peerPorts] = await freePorts(6)

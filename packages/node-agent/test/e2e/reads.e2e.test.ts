@@ -65,7 +65,7 @@ describe.skipIf(!haveRqlite)("agents that track rqlite", () => {
           () => agent.read(StoreReport, "/v1/store"),
           ({ groups }) => groups[0]?.replicas.filter(({ stalenessMs = Infinity }) => stalenessMs < 5000).length === 3
         )
-        assert.match((await run(["store", "--endpoint", agent.url])).stdout, /LAG +BEHIND +WRITE/)
+        assert.match((await run(["engine", "--endpoint", agent.url])).stdout, /LAG +BEHIND +WRITE/)
         await eventually(
           () => agent.text("/metrics"),
           (text) => /^coterie_reads_replica_age_seconds\{group="default"\} \d/m.test(text)

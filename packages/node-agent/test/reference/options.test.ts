@@ -11,7 +11,6 @@ import { type Shape, shapeOf, statesDefault } from "./optionShape.ts"
  */
 const listed = [
   ["`lead` and `joinElection`", "election/src/lead/electionAt.ts", "LeadOptions"],
-  ["`runOnce` of the handle", "election/src/jobs/scheduledJobs.ts", "JobOptions"],
   ["`LeaderHandle`", "election/src/leadership/leaderHandle.ts", "LeaderHandle", "members"],
 
   ["`openJobs`", "election/src/jobs/jobOptions.ts", "OpenJobsOptions"],
@@ -34,7 +33,7 @@ const listed = [
   ["`ShardKind.make`", "rebalancer/src/shards/kinds/Messages.ts", "ShardKindOptions"],
   ["`ShardCluster`", "rebalancer/src/ShardCluster.ts", "ShardClusterOptions"],
   ["`entities` of a kind", "rebalancer/src/shards/kinds/entities/Methods.ts", "EntityOptions"],
-  ["`Shards`", "rebalancer/src/shards/node/layerOptions.ts", "ShardsOptionsInput"],
+  ["A kind's layer", "rebalancer/src/shards/node/layerOptions.ts", "ShardsOptionsInput"],
 
   ["`openReads`", "locality/src/openReads.ts", "OpenReadsOptions"],
   ["`reads.run`", "locality/src/reads/checkRead.ts", "ReadOptions"],

@@ -4,7 +4,7 @@
  */
 import { Election } from "@coterie/election"
 import { PeerCalls, Reachability } from "@coterie/membership"
-import { Shards } from "@coterie/rebalancer"
+import { ShardKind } from "@coterie/rebalancer"
 import { Effect, Layer, Schema } from "effect"
 
 import { AgentElection, defineFeature, defineTable, makeAgent } from "../../src/compose.ts"
@@ -15,9 +15,7 @@ const rooms = Effect.gen(function* () {
   const { election } = yield* AgentElection
   const shards = Number(process.env["ROOMS"] ?? 0)
   if (election === undefined || shards === 0) return Layer.empty
-  return Shards.layer({
-    name: "rooms",
-    shards,
+  return ShardKind.make({ name: "rooms", shards }).layer({
     interval: "500 millis",
     standbys: 1,
     state: { open: () => Effect.void, catchUp: () => Effect.succeed(0) },

@@ -3,4 +3,3 @@ export { makeDispatcherContract, migrationDispatcherContract } from "./migration
 export { layerRecordingDispatcher } from "./recordingDispatcher.ts"
 export { plannerContract } from "./plannerContract.ts"
 export { shardDirectoryContract } from "./shardDirectoryContract.ts"
-export { shardsContract, ShardsWorld } from "./shardsContract.ts"

@@ -5,12 +5,13 @@ import { makeMemoryNetwork } from "@coterie/membership/testing"
 import { Context, Deferred, Duration, Effect, Fiber, Layer } from "effect"
 import { TestClock } from "effect/testing"
 
-import { Decisions, ShardDirectory, Shards, type ShardsOptionsInput } from "../../src/index.ts"
+import { Decisions, ShardDirectory, type ShardsOptionsInput } from "../../src/index.ts"
+import { BareShards } from "./BareShards.ts"
 
 /** How many shards there are. */
 export const count = 12
 
-/** What `Shards` stands on, in the process of one node. */
+/** What shards stand on, in the process of one node. */
 export const makeGround = Effect.fnUntraced(function* (voters: ReadonlyArray<string>) {
   const network = yield* makeMemoryNetwork
   const disks = new Map<string, number>()
@@ -49,16 +50,16 @@ export const makeShardsCluster = Effect.fnUntraced(function* (voters: ReadonlyAr
   /** Starts a program that provides itself with the layer, as a process does. */
   const start = Effect.fnUntraced(function* (self: string, options: Partial<ShardsOptionsInput> = {}) {
     const started = yield* Deferred.make<{
-      readonly shards: Shards["Service"]
+      readonly shards: BareShards["Service"]
       readonly directory: ShardDirectory["Service"]
     }>()
     const closed = yield* Deferred.make<void>()
     const fiber = yield* Effect.gen(function* () {
-      yield* Deferred.succeed(started, { shards: yield* Shards, directory: yield* ShardDirectory })
+      yield* Deferred.succeed(started, { shards: yield* BareShards, directory: yield* ShardDirectory })
       yield* Deferred.await(closed)
     }).pipe(
       Effect.provide(
-        Layer.merge(Shards.layer({ name: "rooms", shards: count, ...options }), ShardDirectory.layer()).pipe(
+        Layer.merge(BareShards.layer({ name: "rooms", shards: count, ...options }), ShardDirectory.layer()).pipe(
           Layer.provide([ground(self), Layer.succeed(Decisions, decisions)])
         )
       ),

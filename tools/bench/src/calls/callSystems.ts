@@ -5,7 +5,6 @@ const effectShards = () => import("./systems/effectShards.ts")
 /** The systems by the names that tables give them. Each process loads only its own. */
 export const callSystems = {
   "Coterie, sealed": () => import("./systems/coterie.ts"),
-  "Coterie, `ShardCalls`": async () => ({ system: (await effectShards()).shardCalls }),
   "Coterie, `ShardKind` without schemas": async () => ({ system: (await effectShards()).kindWithoutSchemas }),
   "Coterie, `ShardKind` with schemas": async () => ({ system: (await effectShards()).kindWithSchemas }),
   "Coterie, `ShardKind` with schemas and traces": async () => ({ system: (await effectShards()).kindWithTraces }),

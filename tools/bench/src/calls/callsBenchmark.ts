@@ -132,9 +132,8 @@ const slowerThanPromised = (rows: ReadonlyArray<CallsRow>): ReadonlyArray<string
     .map(({ least, ratio, what }) => `${what}: ${ratio.toFixed(2)} times the calls of plain HTTP, at least ${least}`)
 }
 
-/** Kinds and entities are thin layers, so each keeps a share of the rate of what it builds on. */
+/** Entities are a thin layer, so they keep a share of the rate of what they build on. */
 const layerGoals = [
-  { layer: "Coterie, `ShardKind` without schemas", below: "Coterie, `ShardCalls`", least: 0.9 },
   { layer: "Coterie, `ShardKind` with entities", below: "Coterie, `ShardKind` with schemas", least: 0.7 }
 ] as const
 

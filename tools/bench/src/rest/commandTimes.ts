@@ -17,7 +17,7 @@ export interface CommandRow {
   readonly nodeMillis: number
 }
 
-const commands = ["--help", "status", "store", "members", "leader"]
+const commands = ["--help", "status", "engine", "members", "leader"]
 const runs = 15
 
 /** Longer than an agent keeps its answers, so that it has to ask its peers each time. */

@@ -1,7 +1,7 @@
 /** A process of Coterie's shards; it says which ones run in it. See `HostSettings`. */
 import { Election } from "@coterie/election"
 import { electionAmong } from "@coterie/election/lead/electionAmong"
-import { Shards } from "@coterie/rebalancer"
+import { ShardKind } from "@coterie/rebalancer"
 import { NodeRuntime } from "@effect/platform-node"
 import { Effect, Layer, Stream } from "effect"
 
@@ -29,9 +29,7 @@ const cluster = electionAmong({
   stateFile
 })
 
-Shards.layer({
-  name: "bench",
-  shards,
+ShardKind.make({ name: "bench", shards }).layer({
   run: (shard) =>
     Effect.acquireRelease(
       Effect.andThen(

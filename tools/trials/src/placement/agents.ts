@@ -1,6 +1,6 @@
 /** Real agents beside the nodes of a trial, each in its node's network namespace, and what they say they did. */
 
-import { Decision } from "@coterie/locality"
+import { PlacementDecision } from "@coterie/locality"
 import { httpAnswer } from "@coterie/tools-engines"
 import type { WanNode } from "@coterie/tools-wan"
 import { Effect, Schema, type Scope } from "effect"
@@ -28,9 +28,9 @@ export interface TrialAgents {
   /** Asks it, through its API, to give everything away. */
   drain(node: number): Effect.Effect<void>
   /** Every decision so far that asked the engine for a handover. */
-  readonly handOvers: Effect.Effect<ReadonlyArray<Decision>>
+  readonly handOvers: Effect.Effect<ReadonlyArray<PlacementDecision>>
   /** The newest decision of each agent about each group. */
-  readonly latest: Effect.Effect<ReadonlyArray<Decision>>
+  readonly latest: Effect.Effect<ReadonlyArray<PlacementDecision>>
   /** Metrics of all agents as they are now, and of each one that was stopped as they were then. */
   readonly metrics: Effect.Effect<string>
 }
@@ -63,12 +63,12 @@ export const startAgents = (
     }
   })
 
-const Decisions = Schema.fromJsonString(Schema.Struct({ decisions: Schema.Array(Decision) }))
+const Decisions = Schema.fromJsonString(Schema.Struct({ decisions: Schema.Array(PlacementDecision) }))
 
 class Fleet {
   /** By agent, group and time: the same decision is read many times. */
-  readonly handOvers = new Map<string, Decision>()
-  readonly latest = new Map<string, Decision>()
+  readonly handOvers = new Map<string, PlacementDecision>()
+  readonly latest = new Map<string, PlacementDecision>()
   /** Metrics of agents at their stop. */
   readonly kept: Array<string> = []
   readonly #nodes: ReadonlyArray<WanNode>

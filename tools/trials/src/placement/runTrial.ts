@@ -4,7 +4,7 @@
  */
 import { setPriority } from "node:os"
 
-import type { Decision } from "@coterie/locality"
+import type { PlacementDecision } from "@coterie/locality"
 import { startWan } from "@coterie/tools-wan"
 import { Duration, Effect } from "effect"
 
@@ -32,7 +32,7 @@ const latenciesSince = (writer: Series, reader: Series, startMillis: number): La
   reads: summarize(reader.since(startMillis))
 })
 
-const handOverOf = (ids: ReadonlyArray<string>, { action, group }: Decision): ReadonlyArray<HandOver> =>
+const handOverOf = (ids: ReadonlyArray<string>, { action, group }: PlacementDecision): ReadonlyArray<HandOver> =>
   action._tag === "Transfer"
     ? [
         {

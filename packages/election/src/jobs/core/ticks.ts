@@ -30,31 +30,21 @@ export const isManual = ({ periodMillis }: Tick): boolean => periodMillis === 0
 /** A manual run is recorded as the tick of a job with this name. */
 export const manualEntryOf = (job: string): string => `${job}#manual`
 
-/** What the process that holds a tick knows. */
-export interface TickContext {
-  /** Its wall clock. */
-  readonly nowMillis: number
-  /** Whether another process may have led when the tick came. */
-  readonly isCatchUp: boolean
-}
-
 /**
  * - `due`: record the tick, then run the job.
  * - `dueDespiteFuture`: the same, but the last tick lies in the future, so a clock is or was wrong.
  * - `done`: this tick or a later one is recorded.
  * - `expired`: the tick has not run, and is a period old.
- * - `unknown`: nothing is recorded, so the store may have lost the record of a run.
  */
-export type Verdict = "due" | "dueDespiteFuture" | "done" | "expired" | "unknown"
+export type Verdict = "due" | "dueDespiteFuture" | "done" | "expired"
 
-/** Judges a tick by the last tick of each job. */
-export const judgeTick = (record: ReadonlyArray<Tick>, tick: Tick, { isCatchUp, nowMillis }: TickContext): Verdict => {
+/** Judges a tick by the recorded ones. `nowMillis` is the wall clock of the process that holds it. */
+export const judgeTick = (record: ReadonlyArray<Tick>, tick: Tick, nowMillis: number): Verdict => {
   const last = record.find(({ job }) => job === tick.job)
   const halfMillis = tick.periodMillis / 2
   const isCovered = last !== undefined && last.id !== tick.id && !isBefore(last, tick)
   const isFuture = isCovered && last.atMillis >= Math.max(tick.atMillis, nowMillis) + halfMillis
   if (isCovered && !isFuture) return "done"
-  if (last === undefined && isCatchUp) return "unknown"
   if (nowMillis - tick.atMillis >= tick.periodMillis) return "expired"
   return isFuture ? "dueDespiteFuture" : "due"
 }
@@ -69,23 +59,3 @@ export const isBefore = (earlier: Tick, tick: Tick): boolean =>
 /** Whether the record has a later tick of this job, and so no longer shows whether this one has run. */
 export const isOvertaken = (record: ReadonlyArray<Tick>, tick: Tick): boolean =>
   record.some((last) => last.job === tick.job && isBefore(tick, last))
-
-/** Whether the record shows that no process has run this tick. */
-export const wasMissed = (record: ReadonlyArray<Tick>, tick: Tick): boolean =>
-  record.some((last) => last.job === tick.job && isBefore(last, tick))
-
-/** Maximum number of jobs in a record. With the longest names they fit into one note. */
-export const jobsMax = 200
-
-/**
- * The record with this tick as its job's last. A full record forgets the jobs that have not run for two periods;
- * undefined if there are none.
- */
-export const withTick = (record: ReadonlyArray<Tick>, tick: Tick): ReadonlyArray<Tick> | undefined => {
-  const others = record.filter(({ job }) => job !== tick.job)
-  const kept =
-    others.length < jobsMax
-      ? others
-      : others.filter(({ atMillis, periodMillis }) => tick.atMillis - atMillis < 2 * periodMillis)
-  return kept.length < jobsMax ? [...kept, tick] : undefined
-}

@@ -19,7 +19,7 @@ type Happened<Tag extends PlacementEvent["_tag"]> = Extract<PlacementEvent, { re
 /** An input from outside the evaluation loop. */
 export type PlacementInput = Happened<(typeof inputTags)[number]>
 
-const inputTags = ["Seen", "StanceSet", "Configured", "Assigned", "AttemptsCleared", "Told", "Forgiven"] as const
+const inputTags = ["Seen", "StanceSet", "Configured", "Assigned", "AttemptsCleared"] as const
 
 /** Whether the event is such an input. */
 export const isInput = (event: PlacementEvent): event is PlacementInput => inputTags.some((tag) => tag === event._tag)
@@ -30,14 +30,12 @@ export const applyInput = (state: PlacementState, event: PlacementInput): Placem
     case "Seen":
       return [seen(state, event), nothing]
     case "StanceSet":
-    case "Told":
       return publish({ ...state, stance: event.stance })
     case "Configured":
       return [configured(state, event), nothing]
     case "Assigned":
       return [setAssignments(state, event), nothing]
     case "AttemptsCleared":
-    case "Forgiven":
       return [clearAttempts(state, event), nothing]
   }
 }
@@ -81,7 +79,7 @@ const setAssignments = (
 
 const clearAttempts = (
   state: PlacementState,
-  { group, nowMillis }: Happened<"AttemptsCleared" | "Forgiven">
+  { group, nowMillis }: Happened<"AttemptsCleared">
 ): PlacementState => {
   const ownAttempts = state.ownAttempts.filter((attempt) => attempt.group !== group)
   const guards = forgive(groupOf(state, group).guards, nowMillis)
@@ -90,15 +88,5 @@ const clearAttempts = (
   return state.groups.has(group) ? dueBy(cleared, group, nowMillis) : cleared
 }
 
-/** @deprecated Renamed to `PlacementInput`. */
-export type Word = PlacementInput
-/**
- * @deprecated Renamed to `isInput`.
- * @alias
- */
-export const isWord = isInput
-/**
- * @deprecated Renamed to `applyInput`.
- * @alias
- */
-export const heedWord = applyInput
+
+

@@ -225,14 +225,14 @@ export type PlacementEvent =
     }
   /** Somebody read the group for an answer. */
   | { readonly _tag: "Seen"; readonly nowMillis: number; readonly status: GroupStatus }
-  /** The agent is to pause, drain, or work normally. `Told` is the deprecated name. */
-  | { readonly _tag: "StanceSet" | "Told"; readonly nowMillis: number; readonly stance: LocalityStance }
+  /** The agent is to pause, drain, or work normally. */
+  | { readonly _tag: "StanceSet"; readonly nowMillis: number; readonly stance: LocalityStance }
   /** An operator has changed the options; the policy stays the same. */
   | { readonly _tag: "Configured"; readonly nowMillis: number; readonly limits: PlacementLimits }
   /** A balancer says where it wants leaders; this takes the place of what it said before. */
   | ({ readonly _tag: "Assigned"; readonly nowMillis: number } & Assignments)
-  /** An operator has cleared the group's attempts. `Forgiven` is the deprecated name. */
-  | { readonly _tag: "AttemptsCleared" | "Forgiven"; readonly nowMillis: number; readonly group: string }
+  /** An operator has cleared the group's attempts. */
+  | { readonly _tag: "AttemptsCleared"; readonly nowMillis: number; readonly group: string }
 
 /** What an engine did instead of answering. */
 export type EngineError = Extract<StayReason, { readonly _tag: "engineError" }>
@@ -342,5 +342,3 @@ export const withGroup = (state: PlacementState, group: string, change: Partial<
 export const dueBy = (state: PlacementState, group: string, atMillis: number): PlacementState =>
   atMillis < groupOf(state, group).lookAgainMillis ? withGroup(state, group, { lookAgainMillis: atMillis }) : state
 
-/** @deprecated Renamed to `PlacementStep`. */
-export type Step = PlacementStep

@@ -1,6 +1,6 @@
 /** The commands about the program itself. */
-import { Console, Effect, Option, Schema } from "effect"
-import { Argument, Command, type Completions, Flag, GlobalFlag } from "effect/cli"
+import { Console, Effect, Schema } from "effect"
+import { Argument, Command, type Completions } from "effect/cli"
 
 import { nearestWord } from "../../core/nearestWord.ts"
 import type { Feature } from "../../Feature.ts"

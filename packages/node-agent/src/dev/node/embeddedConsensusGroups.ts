@@ -3,7 +3,7 @@ import {
   ConsensusError,
   ConsensusGroups,
   type GroupStatus,
-  handOver,
+  transferLeadership,
   type ReplicaReachability,
   TimedOut,
   type TransferWish,
@@ -101,7 +101,7 @@ const reachability = Effect.fn("EmbeddedConsensusGroups.reachability")(function*
 })
 
 const transfer = (embedded: Embedded, status: Effect.Effect<GroupStatus>, wish: TransferWish) =>
-  handOver(
+  transferLeadership(
     {
       read: Effect.map(status, (now) => ({ status: now })),
       probe: Effect.mapError(embedded.ping(wish.target), (error) => silence(embedded, error)),

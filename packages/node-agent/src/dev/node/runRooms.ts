@@ -4,7 +4,7 @@
  */
 import { Election } from "@coterie/election"
 import { PeerCalls, Reachability } from "@coterie/membership"
-import { Planner, ShardLease, Shards } from "@coterie/rebalancer"
+import { Planner, ShardKind, ShardLease } from "@coterie/rebalancer"
 import { Duration, Effect, Layer } from "effect"
 
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
@@ -22,9 +22,7 @@ export const runRooms = Effect.fnUntraced(function* (
   const { election } = yield* AgentElection
   if (election === undefined) return
   const { calls } = yield* Reachability
-  const rooms = Shards.layer({
-    name: "rooms",
-    shards: 8 * nodes.length,
+  const rooms = ShardKind.make({ name: "rooms", shards: 8 * nodes.length }).layer({
     expect: nodes.length,
     interval: Duration.millis(timing.memberHeartbeatMillis),
     zone: zoneOf(self),

@@ -1,5 +1,5 @@
 /** Puts a decision about the group's leadership into the terms of the view. */
-import type { Decision } from "@coterie/locality"
+import type { PlacementDecision } from "@coterie/locality"
 
 import { describeAction } from "../../features/groups/cli/describeAction.ts"
 import type { SeenDecision } from "../core/demoState.ts"
@@ -8,7 +8,7 @@ import type { SeenDecision } from "../core/demoState.ts"
 const noiseMillis = 5
 
 /** The decision of this node's agent. */
-export const seenDecision = (node: string, { action, at, leader, row, term }: Decision): SeenDecision => {
+export const seenDecision = (node: string, { action, at, leader, row, term }: PlacementDecision): SeenDecision => {
   const seen = { node, row, term, leads: leader === node, sentence: describeAction(action) }
   if (action._tag === "Stay") {
     const { reason } = action

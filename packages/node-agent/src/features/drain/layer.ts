@@ -17,7 +17,7 @@ import { makeWorkloads } from "./workloads/makeWorkloads.ts"
 import { watchDrains } from "./workloads/watchDrains.ts"
 
 /**
- * The libraries' layers look for `Decisions`. Without it, `Shards.layer` or the rebalancer's loop in a later feature
+ * The libraries' layers look for `Decisions`. Without it, a kind's layer or the rebalancer's loop in a later feature
  * would ignore drains.
  */
 const forLibraries: Layer.Layer<never, never, Overrides> = Layer.unwrap(

@@ -1,6 +1,6 @@
 /** The feature that places leaders implements this interface, so that the reports about groups can show its decisions. */
 import type { GroupStatus } from "@coterie/election"
-import type { Decision } from "@coterie/locality"
+import type { PlacementDecision } from "@coterie/locality"
 import type { Effect } from "effect"
 
 /** Places the leaders of groups, or advises where they should sit. */
@@ -8,7 +8,7 @@ export interface LeaderPlacer {
   /** Whether it moves leaders away from a draining node. */
   readonly evacuates: boolean
   /** The newest decision about each group. */
-  readonly latest: Effect.Effect<ReadonlyMap<string, Decision>>
+  readonly latest: Effect.Effect<ReadonlyMap<string, PlacementDecision>>
   /** The engine's words, if it refused the last transfer of this group for a wrong login or a missing right. */
   denialOf(group: string): string | undefined
   /** Expected ms of a write with each voter as leader. */

@@ -1,6 +1,6 @@
 /** These schemas describe the API's responses about the engine. `api/responses.ts` has the conventions. */
 import { EngineMember, Finding } from "@coterie/election"
-import { Decision } from "@coterie/locality"
+import { PlacementDecision } from "@coterie/locality"
 import { Schema } from "effect"
 
 import { missing } from "../../api/responses.ts"
@@ -149,7 +149,7 @@ export const GroupReport = Schema.Struct({
   /** True when fewer voters answer than the group needs. */
   quorumLost: Schema.optional(Schema.Boolean),
   /** The newest decision about the group's leader; after a change of leaders, what holds until the next one. */
-  decision: Schema.optional(Decision),
+  decision: Schema.optional(PlacementDecision),
   /** The node whose agent reports this: the agent beside the leader, if reachable. */
   node: Schema.optional(Schema.String),
   /** Why the group could not be read; nothing else is known then. */

@@ -1,6 +1,6 @@
 /** `--period` and `--now`: the start of this process is a tick of a scheduled job, as a call of `runOnce` is. */
 import { Election, type LeaderLease, LeaseStore } from "@coterie/election"
-import { makeTick } from "@coterie/election/jobRecord"
+import { makeTick } from "@coterie/election/runTick"
 import { type Ending, runTick, signed, type TickLease } from "@coterie/election/runTick"
 import { type Duration, Effect, Option } from "effect"
 

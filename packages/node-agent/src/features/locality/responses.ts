@@ -1,5 +1,5 @@
 /** What the API answers about where leaders sit: why, how far, and what if; see `responses.ts` for the conventions. */
-import { Decision } from "@coterie/locality"
+import { PlacementDecision } from "@coterie/locality"
 import { GroupExplanation, GroupPlanReport } from "@coterie/locality"
 import { Schema } from "effect"
 
@@ -96,7 +96,7 @@ export const LocalityPlanReport = Schema.Struct({
 export type LocalityPlanReport = typeof LocalityPlanReport.Type
 
 /** A decision about where a leader sits, and the node whose agent made it. */
-export const ReportedDecision = Schema.Struct({ ...Decision.fields, node: Schema.optional(Schema.String) })
+export const ReportedDecision = Schema.Struct({ ...PlacementDecision.fields, node: Schema.optional(Schema.String) })
 export type ReportedDecision = typeof ReportedDecision.Type
 
 /** The latest decisions about leader placement, newest last. */

@@ -1,4 +1,4 @@
-/** The Valkey Cluster as `store` shows it and `status` judges it, with what only an agent knows: its drains and pins. */
+/** The Valkey Cluster as `coterie engine` shows it and `status` judges it, with what only an agent knows: its drains and pins. */
 import { applyRules } from "@coterie/election/rules"
 import { clusterReading } from "@coterie/rebalancer/engine/valkey"
 import { Duration, Effect } from "effect"
@@ -32,7 +32,7 @@ const readCluster = Effect.fnUntraced(function* (survey: "survey" | "recentSurve
 export const clusterState = (survey: "survey" | "recentSurvey") =>
   Effect.orElseSucceed(readCluster(survey), () => ({ table: [], pins: [] }))
 
-/** The reader for `EngineHealth`. It shares its survey with `store` and the metrics. */
+/** The reader for `EngineHealth`. It shares its survey with `coterie engine` and the metrics. */
 export const clusterReader = Effect.map(Effect.context<Overrides | Slots>(), (services): EngineReader => {
   const resolveHosts = makeHostResolver()
   return {

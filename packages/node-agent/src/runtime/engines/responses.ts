@@ -14,7 +14,7 @@ export const DomainLoss = Schema.Struct({
   loses: Names
 })
 
-/** What both `check` and `store` say about a replica of a group. */
+/** What both `check` and `coterie engine` say about a replica of a group. */
 export const replicaFields = {
   id: Schema.String,
   /** The engine's replication address; empty where it gives none. */

@@ -2,7 +2,7 @@
 import { Election } from "@coterie/election"
 import { Membership, PeerCalls, Reachability, SwimMembership } from "@coterie/membership"
 import { makeSwimMemoryNetwork } from "@coterie/membership/testing"
-import { Shards } from "@coterie/rebalancer"
+import { ShardKind } from "@coterie/rebalancer"
 import { assert } from "@effect/vitest"
 import { Cause, Context, Effect, Exit, Layer, References, Redacted, Runtime, Schedule } from "effect"
 
@@ -14,6 +14,8 @@ import { runCommand } from "../../cli/localityFleet.ts"
 import { stopTogether } from "../../swimFleet.ts"
 import { temporaryFolder } from "../../temporaryFolder.ts"
 import { makeMemoryEngine } from "./memoryEngine.ts"
+
+const Rooms = ShardKind.make({ name: "rooms", shards: 4 })
 
 /** Runs a command; returns its exit code, and all that it printed. `notes` gets its standard error output as it comes. */
 export const coterie = (url: string, line: string, notes?: Array<string>) =>
@@ -76,13 +78,11 @@ export const makeFleet = Effect.fnUntraced(function* (voters = ["n1"], members: 
           until: (said) => pattern.test(said)
         }),
       runRooms: (more: object = {}) =>
-        Shards.layer({
-          name: "rooms",
-          shards: 4,
+        Rooms.layer({
           interval: "200 millis",
           run: () => Effect.never,
           ...more
-        }).pipe(Layer.provide(services), Layer.build, Effect.map(Context.get(Shards)))
+        }).pipe(Layer.provide(services), Layer.build, Effect.map(Context.get(Rooms)))
     }
   })
   return {

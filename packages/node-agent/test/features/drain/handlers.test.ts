@@ -1,6 +1,6 @@
 import { Election } from "@coterie/election"
 import { Membership, PeerCalls } from "@coterie/membership"
-import { Shards } from "@coterie/rebalancer"
+import { ShardKind } from "@coterie/rebalancer"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Schedule } from "effect"
 
@@ -45,7 +45,7 @@ describe("steering the cluster", () => {
       Effect.gen(function* () {
         const { election, membership, reachability } = yield* AgentServices
         if (election === undefined) return assert.fail("no election")
-        yield* Shards.layer({ name: "rooms", shards: 4, run: () => Effect.never }).pipe(
+        yield* ShardKind.make({ name: "rooms", shards: 4 }).layer({ run: () => Effect.never }).pipe(
           Layer.provide([
             Layer.succeed(Election, election),
             Layer.succeed(Membership, membership),

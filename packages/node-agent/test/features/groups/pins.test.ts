@@ -1,7 +1,7 @@
 /** Shards that operators keep on a node. */
 import { Election } from "@coterie/election"
 import { Membership, PeerCalls } from "@coterie/membership"
-import { Shards } from "@coterie/rebalancer"
+import { ShardKind } from "@coterie/rebalancer"
 import { ShardReport } from "@coterie/rebalancer/api/ShardsApi"
 import { withVirtualTime } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
@@ -38,7 +38,7 @@ const startPrograms = Effect.gen(function* () {
       Layer.succeed(Membership, membership),
       Layer.succeed(PeerCalls, reachability.calls)
     )
-    const rooms = Shards.layer({ name: "rooms", shards: 4, interval: "100 millis", run: () => Effect.never })
+    const rooms = ShardKind.make({ name: "rooms", shards: 4 }).layer({ interval: "100 millis", run: () => Effect.never })
     yield* Layer.build(Layer.provide(rooms, clusterServices))
   }
   const run = (node: string, ...args: ReadonlyArray<string>) =>

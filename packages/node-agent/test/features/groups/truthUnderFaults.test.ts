@@ -94,7 +94,7 @@ describe("the command line shows", () => {
       const { looks, run, url } = yield* startFleet({})
       yield* Effect.promise(() => fetch(`${url("n2")}/health/drain`, { method: "POST" }))
       yield* looks(1)
-      const { out } = yield* run(["store"])
+      const { out } = yield* run(["engine"])
       assert.match(out, /ANSWERS +POSITION +LAG/)
       assert.match(out, / n1 +voter +yes/)
       assert.match(out, / n2 +voter, draining +yes/)

@@ -1,6 +1,6 @@
 import { Election } from "@coterie/election"
 import { Membership, PeerCalls } from "@coterie/membership"
-import { ShardLease, Shards } from "@coterie/rebalancer"
+import { ShardKind, ShardLease } from "@coterie/rebalancer"
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, Exit, Layer, Runtime, Schedule } from "effect"
 
@@ -8,6 +8,8 @@ import { AgentServices } from "../../builtInAgent.ts"
 import { describeCollecting, describeMissing } from "../../../src/features/shards/cli/shards.ts"
 import { withAgent } from "../../api/withAgent.ts"
 import { runCommand } from "../../cli/localityFleet.ts"
+
+const Rooms = ShardKind.make({ name: "rooms", shards: 4 })
 
 /** A program that embeds its agent, and runs shards with it. */
 const joinRooms = Effect.fnUntraced(function* (options: object = {}) {
@@ -18,14 +20,12 @@ const joinRooms = Effect.fnUntraced(function* (options: object = {}) {
     Layer.succeed(Membership, membership),
     Layer.succeed(PeerCalls, reachability.calls)
   )
-  const layer = Shards.layer({
-    name: "rooms",
-    shards: 4,
+  const layer = Rooms.layer({
     interval: config.membership.interval,
     run: () => Effect.void,
     ...options
   })
-  return yield* Effect.provide(Shards, yield* Layer.build(Layer.provide(layer, clusterServices)))
+  return yield* Effect.provide(Rooms, yield* Layer.build(Layer.provide(layer, clusterServices)))
 })
 
 const startRooms = (options?: object) => Effect.flatMap(joinRooms(options), ({ ready }) => ready)

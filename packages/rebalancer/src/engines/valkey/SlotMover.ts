@@ -60,20 +60,19 @@ export class SlotMover extends Context.Service<
      * Slots among which a job has found a very large key. Snapshots of `Placement` pin them while their primary has
      * room.
      */
-    readonly largeKeySlots?: Effect.Effect<ReadonlyArray<{ readonly first: number; readonly last: number }>>
+    readonly largeKeySlots: Effect.Effect<ReadonlyArray<{ readonly first: number; readonly last: number }>>
     /** A slot that another tool left open, with the remedy; undefined when there is none. */
     readonly openSlots: Effect.Effect<string | undefined, ClusterUnreachable>
     /**
-     * Which primaries get no slots, because they could not serve them as their source does. `layerValkey` always gives
-     * it.
+     * Which primaries get no slots, because they could not serve them as their source does.
      */
-    readonly readiness?: Effect.Effect<Readiness, ClusterUnreachable>
+    readonly readiness: Effect.Effect<Readiness, ClusterUnreachable>
     /**
      * Why these shards cannot give all their slots away, such as the bytes that are missing; undefined when the others
      * can take them.
      */
     drainRefusal(shards: ReadonlySet<string>): Effect.Effect<string | undefined, ClusterUnreachable>
-    /** The same, and all else that their moves need: versions, settings and permissions. `layerValkey` always gives it. */
-    checkDrain?(shards: ReadonlySet<string>): Effect.Effect<Precheck>
+    /** The same, and all else that their moves need: versions, settings and permissions. */
+    checkDrain(shards: ReadonlySet<string>): Effect.Effect<Precheck>
   }
 >()("@coterie/rebalancer/engine/valkey/SlotMover") {}

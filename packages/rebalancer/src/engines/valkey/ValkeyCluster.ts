@@ -46,19 +46,18 @@ export class ValkeyCluster extends Context.Service<
     readonly obstacle: Effect.Effect<string | undefined>
     /** The lines of a shell script that carries moves out by hand, also on servers that this engine only watches. */
     commands(moves: ReadonlyArray<PlannedMove>): Effect.Effect<ReadonlyArray<string>, ClusterUnreachable>
-    /** Addresses of the primaries that counted only keys by slot at the last reading. `layerValkey` always gives it. */
-    readonly keysOnly?: Effect.Effect<ReadonlyArray<string>>
+    /** Addresses of the primaries that counted only keys by slot at the last reading. */
+    readonly keysOnly: Effect.Effect<ReadonlyArray<string>>
     /**
-     * Addresses of the primaries that were too old to count load by slot at the last reading. `layerValkey` always
-     * gives it.
+     * Addresses of the primaries that were too old to count load by slot at the last reading.
      */
-    readonly nodeLoadsOnly?: Effect.Effect<ReadonlyArray<string>>
+    readonly nodeLoadsOnly: Effect.Effect<ReadonlyArray<string>>
     /** What happens while slots move, from now on; a reader that is 1000 events behind loses the oldest. */
     readonly events: Stream.Stream<ValkeyEvent>
     /**
      * Replaces the options, and keeps what was measured. New limits apply from the next job on, and new credentials or
-     * TLS settings from the next command on. Options that break a rule are a defect. `layerValkey` always gives it.
+     * TLS settings from the next command on. Options that break a rule are a defect.
      */
-    reconfigure?(options: (typeof ValkeyOptions)["~type.make.in"]): Effect.Effect<void>
+    reconfigure(options: (typeof ValkeyOptions)["~type.make.in"]): Effect.Effect<void>
   }
 >()("@coterie/rebalancer/engine/valkey/ValkeyCluster") {}

@@ -28,7 +28,7 @@ export class ValkeyFailover extends Context.Service<
     /** Whether this process is moving slots. The servers don't show that between two jobs. */
     readonly isMoving: Effect.Effect<boolean>
     /** The move of slots that the servers show, whoever began it. Undefined when there is none. */
-    readonly movingSlots?: Effect.Effect<string | undefined> | undefined
+    readonly movingSlots: Effect.Effect<string | undefined>
     /** Why no failover may start now: slots are moving, or a primary is unwell. Undefined when one may. */
     readonly obstacle: Effect.Effect<string | undefined>
     /** Whether these servers would allow a failover. It starts none. */

@@ -16,13 +16,13 @@ export class ValkeyServers extends Context.Service<
      * How many shard channels have subscribers at the server. `names` needs `+pubsub|shardchannels`, and is left out
      * beyond 10,000 channels.
      */
-    shardChannels?(
+    shardChannels(
       address: string
     ): Effect.Effect<{ readonly count: number; readonly names?: ReadonlyArray<string> }, ValkeyCommandFailed>
     /**
      * The node ids that the server at the address lists. A server that joined later does not list one that was gone by
      * then.
      */
-    knownIds?(address: string): Effect.Effect<ReadonlyArray<string>, ValkeyCommandFailed>
+    knownIds(address: string): Effect.Effect<ReadonlyArray<string>, ValkeyCommandFailed>
   }
 >()("@coterie/rebalancer/engine/valkey/ValkeyServers") {}

@@ -20,6 +20,6 @@ export class ValkeySurvey extends Context.Service<
       options?: { readonly countsKeys?: boolean | undefined }
     ): Effect.Effect<ClusterSurvey, ClusterUnreachable>
     /** Whether these servers list an agent of Coterie among their clients. */
-    readonly showsAgents?: (addresses: ReadonlyArray<string>) => Effect.Effect<boolean>
+    readonly showsAgents: (addresses: ReadonlyArray<string>) => Effect.Effect<boolean>
   }
 >()("@coterie/rebalancer/engine/valkey/ValkeySurvey") {}

@@ -170,7 +170,7 @@ export const makeCaller = Effect.fnUntraced(function* (route: Route) {
 
 const clientSpan = { kind: "client" } as const
 
-/** `Shards.call` by a caller. It is no `Effect.fn`, whose stack trace would be the largest cost of a call. */
+/** The `call` of a caller. It is no `Effect.fn`, whose stack trace would be the largest cost of a call. */
 export const effectCall =
   (caller: Caller): ShardsService["call"] =>
   (key, question, options?: NamedCall) =>

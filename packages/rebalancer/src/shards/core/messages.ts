@@ -252,5 +252,3 @@ export interface Ask {
   readonly by?: string
 }
 
-/** @deprecated Renamed to `RenewalRefusal`. */
-export type Refusal = RenewalRefusal

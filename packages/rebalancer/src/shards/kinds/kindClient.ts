@@ -6,7 +6,6 @@ import { ShardCallFailed } from "../model/ShardCallFailed.ts"
 import type { ShardStreamOptions } from "../model/ShardQuestion.ts"
 import { type ShardRead, ShardReadFailed, type ShardReadOptions } from "../model/ShardRead.ts"
 import type { ShardCallOptions, ShardsService } from "../model/ShardsService.ts"
-import type { FullShards } from "../node/deferredShards.ts"
 import { invalidReply, invalidRequest } from "./messageCodec.ts"
 import type { Codecs, ExchangeCodecs, Messages } from "./Messages.ts"
 
@@ -39,7 +38,7 @@ export interface KindCalls<M extends Messages, R = never> {
 export interface ShardKindService<M extends Messages>
   extends KindCalls<M>, Omit<ShardsService, keyof KindCalls<Messages>> {}
 
-export const kindClient = (shards: FullShards, codecs: Codecs): ShardKindService<Messages> => {
+export const kindClient = (shards: ShardsService, codecs: Codecs): ShardKindService<Messages> => {
   const stream = { request: codecs.streamRequest, reply: codecs.item, error: codecs.error }
   return {
     ...shards,
@@ -63,7 +62,7 @@ interface Exchange<Options> {
 }
 
 export const callWith = (
-  shards: FullShards,
+  shards: ShardsService,
   codecs: ExchangeCodecs,
   { key, options, request }: Exchange<ShardCallOptions>
 ) =>
@@ -76,7 +75,7 @@ export const callWith = (
   )
 
 export const subscribeWith = (
-  shards: FullShards,
+  shards: ShardsService,
   codecs: ExchangeCodecs,
   { key, options, request }: Exchange<ShardStreamOptions<Effect.Effect<void>>>
 ) =>
@@ -86,15 +85,15 @@ export const subscribeWith = (
     Stream.mapEffect((item) => decodeReply(shards, codecs, key, item))
   )
 
-const about = ({ count, name }: FullShards, key: string) => ({ name, ...locateKey(key, count) })
+const about = ({ count, name }: ShardsService, key: string) => ({ name, ...locateKey(key, count) })
 
-const encodeRequest = (shards: FullShards, codecs: ExchangeCodecs, key: string, request: unknown) =>
+const encodeRequest = (shards: ShardsService, codecs: ExchangeCodecs, key: string, request: unknown) =>
   Effect.try({
     try: (): unknown => codecs.request.encode(request),
     catch: (thrown) => new ShardCallFailed({ ...about(shards, key), reason: "noOwner", ...invalidRequest(thrown) })
   })
 
-const decodeReply = (shards: FullShards, codecs: ExchangeCodecs, key: string, reply: unknown) =>
+const decodeReply = (shards: ShardsService, codecs: ExchangeCodecs, key: string, reply: unknown) =>
   Effect.try({
     try: () => codecs.reply.decode(reply),
     catch: (thrown) => new ShardCallFailed({ ...about(shards, key), reason: "noAnswer", ...invalidReply(thrown) })

@@ -5,7 +5,7 @@ import type { StandardSchemaV1 } from "effect/StandardSchema"
 import { Annotated, kindVendor } from "../calls/Annotated.ts"
 import { UnsendableAnswer } from "../calls/handlers.ts"
 import type { ShardCallFailed } from "../model/ShardCallFailed.ts"
-import type { AnswerOptions, ShardLease } from "../model/ShardLease.ts"
+import { type AnswerOptions, ShardLease } from "../model/ShardLease.ts"
 import type { ShardQuestion, ShardSubscription } from "../model/ShardQuestion.ts"
 import type { ShardReadFailed } from "../model/ShardRead.ts"
 import type { ShardState, StateQuestion } from "../model/ShardState.ts"
@@ -13,8 +13,6 @@ import { overrideState } from "../standbys/overrideState.ts"
 import { type ReadRefusal, ReadRefused } from "../standbys/readMessages.ts"
 import { describeMismatch, invalidReply, invalidRequest, type MessageCodec } from "./messageCodec.ts"
 import type { Codecs, ExchangeCodecs, Messages } from "./Messages.ts"
-import { ShardCalls } from "./ShardCalls.ts"
-import { ShardStreams } from "./ShardStreams.ts"
 
 /** A handler may also pass on the failure of its own call or read. Its caller then gets the outcome `failed`. */
 type HandlerError<M extends Messages> = M["error"] | ShardCallFailed | ShardReadFailed
@@ -40,12 +38,17 @@ export interface KindHandlers<M extends Messages, Own = never> {
 }
 
 export const kindHandlers = ({ error, item, reply, request, streamRequest }: Codecs): KindHandlers<Messages> => {
-  const calls = ShardCalls.make<unknown, unknown, unknown>({ schema: standardSchema(request.decode) })
-  const streams = ShardStreams.make<unknown, unknown, unknown>({ schema: standardSchema(streamRequest.decode) })
+  const schema = standardSchema(request.decode)
+  const streamSchema = standardSchema(streamRequest.decode)
   return {
     answer: (handler, options) =>
-      calls.answer((asked) => encodeOutcome(() => handler(asked), { reply, error }), options),
-    stream: (handler) => streams.stream((asked) => encodeItems(asked, handler, { reply: item, error }))
+      ShardLease.use((lease) =>
+        lease.answer((asked) => encodeOutcome(() => handler(asked), { reply, error }), { ...options, schema })
+      ),
+    stream: (handler) =>
+      ShardLease.use((lease) =>
+        lease.stream((asked) => encodeItems(asked, handler, { reply: item, error }), { schema: streamSchema })
+      )
   }
 }
 

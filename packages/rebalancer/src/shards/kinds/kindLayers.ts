@@ -12,11 +12,12 @@ import { OptionInvalid } from "@coterie/membership/options"
 import { Context, Deferred, Effect, Latch, Layer, type Scope } from "effect"
 
 import type { HandlerTotal, StopGroup } from "../host/runningHandlers.ts"
-import { deferredShards, type FullShards } from "../node/deferredShards.ts"
+import { deferredShards } from "../node/deferredShards.ts"
+import type { ShardsService } from "../model/ShardsService.ts"
 
 /** Shards that have been built. */
 interface Started {
-  readonly shards: FullShards
+  readonly shards: ShardsService
   readonly handlers: HandlerTotal
   /** Hands the shards over, waits for `linger`, and ends this process's calls. */
   readonly leave: (linger: Effect.Effect<void>, group: StopGroup) => Effect.Effect<void>
@@ -28,7 +29,7 @@ export interface KindParts<R = unknown> {
   readonly shards: number
   readonly start: Effect.Effect<Started, never, R | Scope.Scope>
   /** The kind's service over its shards. */
-  readonly contextOf: (shards: FullShards) => Context.Context<never>
+  readonly contextOf: (shards: ShardsService) => Context.Context<never>
 }
 
 /** The layer of one kind, as `ShardKind.merge` takes it. */
@@ -45,7 +46,7 @@ export const layerOfKinds = (kinds: ReadonlyArray<KindParts>): Layer.Layer<never
         const detail = `two layers are for shards called ${twice.name}; each kind needs its own name and one layer`
         return yield* Effect.die(new OptionInvalid({ of: "ShardKind.merge", option: "name", detail }))
       }
-      const planned = kinds.map((kind) => ({ kind, built: Deferred.makeUnsafe<FullShards>() }))
+      const planned = kinds.map((kind) => ({ kind, built: Deferred.makeUnsafe<ShardsService>() }))
       const standIns = Context.mergeAll(
         ...planned.map(({ built, kind }) => kind.contextOf(deferredShards(kind, built)))
       )

@@ -1,4 +1,4 @@
-/** What `Shards.call` fails with. */
+/** What a call to a shard fails with. */
 import { Schema } from "effect"
 
 /** Longest part of a key that the message shows. */

@@ -1,5 +1,5 @@
 /**
- * The ownership that a shard's work relies on, in the same shape as `LeaderLease`. `Shards` provides it to `run`.
+ * The ownership that a shard's work relies on, in the same shape as `LeaderLease`. A kind's layer provides it to `run`.
  *
  * Work is interrupted when its shard leaves, but a process that was paused notices that late. So call `check` right
  * before an action that only the owner may take, and pass `token` to the resource so that it can reject late writes.
@@ -56,21 +56,21 @@ export class ShardLease extends Context.Service<
     /** How long this ownership lasts unless it is renewed: zero once it ended. */
     readonly remaining: Effect.Effect<Duration.Duration>
     /**
-     * Handles `Shards.call` for this shard's keys until the scope closes. Before the shard leaves, requests in progress
+     * What a kind's `answer` builds on: handles this shard's calls, unchecked, until the scope closes. Before the shard leaves, requests in progress
      * are completed, and later ones wait for the next owner. A shard has one handler: the latest one registered. The
      * handler is interrupted when its caller gives up.
      */
     answer<R>(
-      handler: (asked: ShardQuestion) => Effect.Effect<Schema.Json, never, R>,
+      handler: (asked: ShardQuestion) => Effect.Effect<unknown, unknown, R>,
       options?: AnswerOptions
     ): Effect.Effect<void, never, R | Scope.Scope>
-    /** What `ShardStreams` calls. Every layer of this package has it; one of your own may leave it out. */
-    stream?<R>(
+    /** What a kind's `stream` builds on. */
+    stream<R>(
       handler: (asked: ShardSubscription<unknown, unknown>) => Stream.Stream<unknown, unknown, R>,
       options?: Pick<AnswerOptions, "schema">
     ): Effect.Effect<void, never, R | Scope.Scope>
-    /** What `ShardLease.leaving` waits for; likewise optional. */
-    readonly leaving?: Effect.Effect<void>
+    /** What `ShardLease.leaving` waits for. */
+    readonly leaving: Effect.Effect<void>
   }
 >()("@coterie/rebalancer/ShardLease") {
   /**
@@ -78,6 +78,6 @@ export class ShardLease extends Context.Service<
    * respond then.
    */
   static readonly leaving: Effect.Effect<void, never, ShardLease> = ShardLease.use(
-    (lease) => lease.leaving ?? Effect.never
+    (lease) => lease.leaving
   )
 }

@@ -3,7 +3,7 @@ import type { NodeId } from "@coterie/membership"
 import type { TimeInput } from "@coterie/membership/options"
 import type { Schema } from "effect"
 
-/** A request as `Shards.call` sent it. */
+/** A request as its caller sent it. */
 export interface ShardQuestion<Question = Schema.Json> {
   /** The key that led to this shard. */
   readonly key: string
@@ -24,7 +24,7 @@ export interface ShardSubscription<Question = Schema.Json, Item = Schema.Json> e
   readonly resume: <Position>(start: Position) => Position
 }
 
-/** How to subscribe to a key. `OnReopen` is a function for `runShards`, and an effect for `Shards`. */
+/** How to subscribe to a key. `OnReopen` is a function for `runShards`, and an effect for a kind. */
 export interface ShardStreamOptions<OnReopen> {
   /** How long each opening may wait for an owner. Without it, the first waits 5 s, and each reopening 1 min. */
   readonly timeout?: TimeInput | undefined

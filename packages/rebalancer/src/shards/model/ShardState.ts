@@ -39,7 +39,7 @@ export interface ShardState<State, R = never> {
   catchUp(state: State, shard: number): Effect.Effect<number | "reopen", unknown, R>
   /** Makes the database refuse writes with a lower token. A new owner runs it before its last `catchUp`. */
   fence?(shard: number, token: number): Effect.Effect<unknown, unknown, R>
-  /** Answers `Shards.read` at any copy, synchronously and without changing the state. */
+  /** Answers a `read` at any copy, synchronously and without changing the state. */
   read?(state: State, asked: StateQuestion<unknown>): unknown
 }
 

@@ -1,4 +1,4 @@
-/** The options of `Shards`: one schema holds the defaults and the ranges. */
+/** The options of shards: one schema holds the defaults and the ranges. */
 import { duration, Time, timeProblem, withDefault } from "@coterie/membership/options"
 import { Schema } from "effect"
 
@@ -32,7 +32,7 @@ const Load = Schema.declare(
   { expected: `"calls", "count" or a function` }
 )
 
-/** Options of `Shards`: how this process takes part, and the timing. */
+/** Options of shards: how this process takes part, and the timing. */
 export const ShardsOptions = Schema.Struct({
   ...shardSetOptions,
   /**

@@ -1,4 +1,4 @@
-/** The operations of `Shards` and their types. They are separate from the service so that its layers need not import it. */
+/** The shards of one name, without types for their messages. Kinds and `runShards` build on this. */
 import type { NodeId } from "@coterie/membership"
 import type { TimeInput } from "@coterie/membership/options"
 import type { Effect, Schema, Stream } from "effect"
@@ -48,17 +48,17 @@ export interface ShardsService {
   ownerOf(key: string): Effect.Effect<ShardOwner | undefined>
   /**
    * Asks the owner of the key, which answers by `ShardLease.answer`. The handler runs at most once. Fails with
-   * `ShardCallFailed`, whose `outcome` says whether it ran. `ShardCalls` is the same with your own types.
+   * `ShardCallFailed`, whose `outcome` says whether it ran.
    */
   call(key: string, question: Schema.Json, options?: ShardCallOptions): Effect.Effect<Schema.Json, ShardCallFailed>
-  /** What `ShardStreams` calls. Every layer of this package has it; one of your own may leave it out. */
-  subscribe?(
+  /** The items of the key's owner, in order. */
+  subscribe(
     key: string,
     question: unknown,
     options?: ShardStreamOptions<Effect.Effect<void>>
   ): Stream.Stream<unknown, ShardCallFailed>
-  /** What `Shards.read` calls. Every layer of this package has it; one of your own may leave it out. */
-  read?(key: string, question: unknown, options?: ShardReadOptions): Effect.Effect<ShardRead<unknown>, ShardReadFailed>
+  /** Reads from the nearest copy of the key's shard that is fresh enough. */
+  read(key: string, question: unknown, options?: ShardReadOptions): Effect.Effect<ShardRead<unknown>, ShardReadFailed>
   /**
    * Returns when this process takes part, its work has started, every shard is owned and its copies are warm: a rolling
    * restart may go on to the next process then. Dies with `ShardsStopped` after a stop.

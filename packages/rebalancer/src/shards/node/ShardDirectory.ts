@@ -2,7 +2,7 @@
  * The port that reports where every shard of the cluster is, since when, and why. Any process may query it, and the
  * coordinator responds.
  *
- * To look up the owner of a key, use `Shards.ownerOf`, which needs no network.
+ * To look up the owner of a key, use a kind's `ownerOf`, which needs no network.
  */
 import type { Election } from "@coterie/election"
 import type { Membership, PeerCalls } from "@coterie/membership"

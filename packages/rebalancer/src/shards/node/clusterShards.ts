@@ -1,4 +1,4 @@
-/** `Shards` of a cluster. */
+/** The shards of a cluster. */
 import { Election } from "@coterie/election"
 import { Membership } from "@coterie/membership"
 import { keepRunning } from "@coterie/membership/keepRunning"
@@ -20,11 +20,10 @@ import { deliverReads, type ShardCode } from "../standbys/hostWork.ts"
 import { effectRead, makeReader, type Reader } from "../standbys/readCopies.ts"
 import { readsOf } from "../standbys/readMessages.ts"
 import { effectSubscribe } from "../streams/subscribe.ts"
-import type { FullShards } from "./deferredShards.ts"
 import { joinShards } from "./joinShards.ts"
 import { KindSupervisor } from "./KindSupervisor.ts"
 
-/** `Shards`, and what `runShards` needs beyond that service. */
+/** `ShardsService`, and what `runShards` needs beyond that service. */
 export class ClusterShards extends Context.Service<
   ClusterShards,
   {
@@ -82,7 +81,7 @@ export const makeClusterShards = Effect.fnUntraced(function* <State, R, R2>(inpu
   yield* Effect.addFinalizer(() => leave(Effect.void))
   const stopped = Effect.andThen(Deferred.await(leaving), Effect.die(new ShardsStopped({ name })))
 
-  const shards: FullShards = {
+  const shards: ShardsService = {
     name,
     count,
     ownerOf: (key) => Effect.sync(() => ownerOfShard(shardOfKey(key, count))),

@@ -4,16 +4,13 @@ import { Deferred, Effect, Stream } from "effect"
 import type { ShardsOptions } from "../model/ShardsOptions.ts"
 import type { ShardsService } from "../model/ShardsService.ts"
 
-/** The service as this package's layers make it, with its optional members. */
-export type FullShards = Required<ShardsService>
-
 /** Stands in for shards that are being built. Every operation first waits for them. */
 export const deferredShards = (
   { name, shards: count }: Pick<ShardsOptions, "name" | "shards">,
-  built: Deferred.Deferred<FullShards>
-): FullShards => {
+  built: Deferred.Deferred<ShardsService>
+): ShardsService => {
   const shards = Deferred.await(built)
-  const use = <A, E>(operation: (shards: FullShards) => Effect.Effect<A, E>) => Effect.flatMap(shards, operation)
+  const use = <A, E>(operation: (shards: ShardsService) => Effect.Effect<A, E>) => Effect.flatMap(shards, operation)
   return {
     name,
     count,

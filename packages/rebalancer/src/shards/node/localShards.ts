@@ -1,4 +1,4 @@
-/** `Shards` without a cluster: this process owns them all. */
+/** Shards without a cluster: this process owns them all. */
 import { closingTimeout } from "@coterie/membership/closingTimeout"
 import { checkLayerOptions } from "@coterie/membership/options"
 import { Duration, Effect, Schema, SubscriptionRef } from "effect"
@@ -8,26 +8,15 @@ import { makeCallQueue } from "../calls/callQueue.ts"
 import { shardOfKey } from "../core/shardOfKey.ts"
 import { handOverTime } from "../host/leaveShards.ts"
 import type { StopGroup } from "../host/runningHandlers.ts"
-import type { RunShard } from "../host/shardWork.ts"
 import { shardSetOptions } from "../model/ShardsOptions.ts"
 import { ShardsStopped } from "../model/ShardsStopped.ts"
 import { deliverReads, type ShardCode, soleHost } from "../standbys/hostWork.ts"
 import { effectRead, makeReader } from "../standbys/readCopies.ts"
 import { effectSubscribe } from "../streams/subscribe.ts"
-import type { FullShards } from "./deferredShards.ts"
+import type { ShardsService } from "../model/ShardsService.ts"
 import { watchStarts } from "./watchStarts.ts"
 
 const LocalOptions = Schema.Struct(shardSetOptions)
-
-/** Options of `Shards.layerLocal`. */
-export interface LocalShardsOptions<R> {
-  /** As in `Shards.layer`. */
-  readonly name: string
-  /** As in `Shards.layer`. */
-  readonly shards: number
-  /** As in `Shards.layer`. */
-  readonly run: RunShard<R>
-}
 
 /** The only node there is. */
 const self = "local"
@@ -40,7 +29,7 @@ const handOver = Duration.seconds(10)
 
 /** Starts the work of every shard; it ends with the scope. */
 export const makeLocalShards = Effect.fnUntraced(function* <State, R, R2>(
-  input: Omit<LocalShardsOptions<R>, "run"> & ShardCode<State, R, R2>
+  input: typeof LocalOptions.Type & ShardCode<State, R, R2>
 ) {
   const { name, shards: count } = yield* checkLayerOptions("Shards", LocalOptions, input, ["run", "state"])
   const starts = watchStarts(count)
@@ -83,7 +72,7 @@ export const makeLocalShards = Effect.fnUntraced(function* <State, R, R2>(
     })
   yield* Effect.addFinalizer(() => leave(Effect.void))
 
-  const shards: FullShards = {
+  const shards: ShardsService = {
     name,
     count,
     ownerOf: (key) =>

@@ -1,4 +1,4 @@
-/** What `Shards` stands on at the place that the options of `runShards` name; only the code that it needs is loaded. */
+/** What shards stand on at the place that the options of `runShards` name; only the code that it needs is loaded. */
 import { isIP } from "node:net"
 import { hostname } from "node:os"
 import process from "node:process"

@@ -1,5 +1,5 @@
 /**
- * What `Shards` stands on when the processes elect among themselves. Kinds of shards with the same own address share
+ * What shards stand on when the processes elect among themselves. Kinds of shards with the same own address share
  * its port.
  */
 import { resolve } from "node:path"

@@ -1,5 +1,5 @@
 /**
- * What `Shards` stands on when processes share nothing but a database: the holder of the lease in it leads, the lease
+ * What shards stand on when processes share nothing but a database: the holder of the lease in it leads, the lease
  * names the address at which the others find the holder, and a secret beside the lease seals all that they say.
  */
 import { Election, LeaseElection, LeaseStore } from "@coterie/election"

@@ -126,7 +126,7 @@ export const makeReader = Effect.fnUntraced(function* (given: ReadRoute) {
   } satisfies Reader
 })
 
-/** `Shards.read` by a reader. */
+/** The `read` of a reader. */
 export const effectRead =
   (reader: Reader): NonNullable<ShardsService["read"]> =>
   (key, question, options) =>

@@ -39,7 +39,7 @@ const asAsked = (question: unknown): unknown =>
     () => question
   )
 
-/** `Shards.subscribe` by a caller. */
+/** The `subscribe` of a caller. */
 export const effectSubscribe =
   (caller: Caller): NonNullable<ShardsService["subscribe"]> =>
   (key, question, { onReopen = Effect.void, timeout } = {}) =>

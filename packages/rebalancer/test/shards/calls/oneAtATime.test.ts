@@ -4,7 +4,7 @@ import { assert, it as effectIt } from "@effect/vitest"
 import { Effect } from "effect"
 import { expect, it, onTestFinished } from "vitest"
 
-import { ShardCalls, Shards } from "../../../src/index.ts"
+import { bare, BareShards } from "../../support/BareShards.ts"
 import type { ShardCall } from "../../../src/runShards.ts"
 import { testShards } from "../../../src/testShards.ts"
 import { until } from "../../support/hostsHere.ts"
@@ -73,12 +73,11 @@ it("a handler's call to its own key is refused, but not one that it leaves for l
 
 effectIt.live("an effect's call to its own key is refused too", () =>
   Effect.gen(function* () {
-    const calls = ShardCalls.make<null, string | undefined>()
-    let shards: Shards["Service"]
+    let shards: BareShards["Service"]
     const callAgain = Effect.suspend(() => Effect.flip(shards.call("key", null))).pipe(Effect.delay(1), Effect.orDie)
-    const run = () => calls.answer(() => Effect.map(callAgain, ({ code }) => code), { oneAtATime: true })
-    const code = yield* Shards.use((given) => (shards = given).call("key", null)).pipe(
-      Effect.provide(Shards.layerLocal({ name: "rooms", shards: 1, run }))
+    const run = () => bare.answer(() => Effect.map(callAgain, ({ code }) => code), { oneAtATime: true })
+    const code = yield* BareShards.use((given) => (shards = given).call("key", null)).pipe(
+      Effect.provide(BareShards.layerLocal({ name: "rooms", shards: 1, run }))
     )
     assert.strictEqual(code, "ownKey")
   })

@@ -3,14 +3,15 @@ import { assert, describe, it } from "@effect/vitest"
 import { Cause, Clock, Context, Data, Effect, Exit, Fiber, Layer, Schema } from "effect"
 import { TestClock } from "effect/testing"
 
-import { ShardCalls, ShardLease, Shards } from "../../../src/index.ts"
+import { ShardLease } from "../../../src/index.ts"
+import { bare, BareShards } from "../../support/BareShards.ts"
 import { keyOfShard } from "../../support/keyOfShard.ts"
 import { count, finish, makeShardsCluster, until } from "../../support/shardProcesses.ts"
 
 const handOverMillis = 2000
 
 /** `a` runs all shards, `b` only calls, and `c` joins when a test says so. */
-const startWith = Effect.fnUntraced(function* (run: Parameters<typeof Shards.layer>[0]["run"]) {
+const startWith = Effect.fnUntraced(function* (run: Parameters<typeof BareShards.layer>[0]["run"]) {
   const cluster = yield* makeShardsCluster(["a", "b", "c"])
   const owner = yield* cluster.start("a", { run, handOver: handOverMillis })
   const { shards: caller } = yield* cluster.start("b")
@@ -72,7 +73,7 @@ describe("a stop", () => {
   it.effect("of the last process does not let its work wait for an owner that cannot come", () =>
     Effect.gen(function* () {
       const codes = new Set<string | undefined>()
-      let shards: Shards["Service"]
+      let shards: BareShards["Service"]
       const callOnce = Effect.suspend(() => Effect.orDie(Effect.flip(shards.call("key", null, { timeout: "1 hour" }))))
       const { owner } = yield* startWith(() =>
         Effect.addFinalizer(() => Effect.map(callOnce, ({ code }) => codes.add(code)))
@@ -161,7 +162,7 @@ it.effect("the pause before a restart grows, and shrinks again after a healthy r
       failedAt = yield* Clock.currentTimeMillis
       return yield* Effect.fail("the disk is full")
     })
-    yield* Layer.build(Shards.layerLocal({ name: "rooms", shards: 1, run: () => work }))
+    yield* Layer.build(BareShards.layerLocal({ name: "rooms", shards: 1, run: () => work }))
     while (pauses.length < 5) yield* TestClock.adjust("1 second")
     for (const [index, expected] of [1000, 2000, 4000, 8000, 1000].entries())
       assert.closeTo(pauses[index], expected, expected / 5 + 1)
@@ -170,19 +171,16 @@ it.effect("the pause before a restart grows, and shrinks again after a healthy r
 
 class NoFunds extends Data.TaggedError("NoFunds")<{ readonly missing: bigint }> {}
 
-it.effect("ShardCalls carry the user's types, also over a transport without streams", () =>
+it.effect("values and errors keep their types, also over a transport without streams", () =>
   Effect.gen(function* () {
     const Withdrawal = Schema.Struct({ amount: Schema.BigInt })
-    const bank = ShardCalls.make<typeof Withdrawal.Type, Date, NoFunds>({
-      schema: Schema.toStandardSchemaV1(Withdrawal)
-    })
     const { caller } = yield* startWith(() =>
-      bank.answer(({ question: { amount } }) =>
-        amount > 10n ? Effect.fail(new NoFunds({ missing: amount - 10n })) : Effect.succeed(new Date(7))
-      )
+      bare.answer(({ question: { amount } }) =>
+        amount > 10n ? Effect.fail(new NoFunds({ missing: amount - 10n })) : Effect.succeed(new Date(7)),
+ { schema: Schema.toStandardSchemaV1(Withdrawal) })
     )
     const call = (question: typeof Withdrawal.Type) =>
-      finish(Effect.provide(Effect.result(bank.call("key", question)), Context.make(Shards, caller))).pipe(
+      finish(Effect.provide(Effect.result(bare.call("key", question)), Context.make(BareShards, caller))).pipe(
         Effect.map(([, result]) => (result._tag === "Success" ? result.success : result.failure))
       )
     assert.deepStrictEqual(yield* call({ amount: 1n }), new Date(7))

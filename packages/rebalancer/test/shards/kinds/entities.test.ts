@@ -5,7 +5,8 @@ import { Clock, Context, Effect, Fiber, Latch, Layer, Logger, Metric, Schema, St
 import { ClusterSchema } from "effect/cluster"
 import { Rpc, RpcGroup, RpcMiddleware } from "effect/rpc"
 
-import { ShardCalls, ShardKind, ShardLease, Shards } from "../../../src/index.ts"
+import { ShardKind, ShardLease } from "../../../src/index.ts"
+import { bare, BareShards } from "../../support/BareShards.ts"
 import { ownerAndCaller } from "../../support/ownerAndCaller.ts"
 
 class Refused extends Schema.TaggedError<Refused>()("Refused", {}) {}
@@ -450,8 +451,8 @@ describe("a request", () => {
   it.effect("travels as its type and its payload", () =>
     Effect.gen(function* () {
       const received = []
-      const run = () => ShardCalls.make().answer(({ question }) => Effect.sync(() => received.push(question)))
-      const ask = yield* ownerAndCaller(Shards.layer({ name: "things", shards: 1, run }), Things.layer())
+      const run = () => bare.answer(({ question }) => Effect.sync(() => received.push(question)))
+      const ask = yield* ownerAndCaller(BareShards.layer({ name: "things", shards: 1, run }), Things.layer())
       yield* ask([ann.Get(), ann.Do({ step: "one" })])
       assert.deepStrictEqual(received, [{ type: "Get" }, { type: "Do", payload: { step: "one" } }])
     })

@@ -3,7 +3,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { DateTime, Effect, Layer, Logger, Schema, Stream } from "effect"
 import * as fc from "fast-check"
 
-import { ShardCallFailed, ShardCalls, ShardKind, Shards } from "../../../src/index.ts"
+import { ShardCallFailed, ShardKind } from "../../../src/index.ts"
+import { bare, BareShards } from "../../support/BareShards.ts"
 import { ownerAndCaller } from "../../support/ownerAndCaller.ts"
 import { contentsOf, schemaAndValue } from "../../support/schemasAndValues.ts"
 
@@ -107,7 +108,7 @@ describe("a handler's failure", () => {
       const Undeclared = ShardKind.make({ name: "undeclared", shards: 1 })
       const Declared = ShardKind.make({ name: "undeclared", shards: 1, error: Refused })
       const owner = Layer.merge(
-        Shards.layer({ name: "kind", shards: 1, run: () => ShardCalls.make().answer(die) }),
+        BareShards.layer({ name: "kind", shards: 1, run: () => bare.answer(die) }),
         Undeclared.layer({ run: () => Undeclared.answer(die) })
       )
       const run = yield* ownerAndCaller(

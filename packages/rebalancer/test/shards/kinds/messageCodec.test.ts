@@ -5,7 +5,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { DateTime, Effect, Option, Redacted, Result, Schema, Stream } from "effect"
 import * as fc from "fast-check"
 
-import { ShardCalls, ShardKind, Shards, ShardStreams } from "../../../src/index.ts"
+import { ShardKind } from "../../../src/index.ts"
+import { bare, BareShards } from "../../support/BareShards.ts"
 import { readRequest, writeRequest } from "../../../src/shards/calls/callMessages.ts"
 import { decodeAnnotated, encodeValue } from "../../../src/shards/calls/values.ts"
 import { survivesCopy } from "../../../src/shards/kinds/exactForm.ts"
@@ -207,9 +208,6 @@ describe("beside processes without a kind", () => {
       { numRuns: 500 }
     ))
 
-  const calls = ShardCalls.make()
-  const streams = ShardStreams.make()
-  const untyped = { ...calls, ...streams, read: (key, request) => Shards.read(key, request) }
   const Echo = kindOf(Update)
 
   it.effect("an owner without the kind gets the JSON form, and its reply is understood", () =>
@@ -217,7 +215,7 @@ describe("beside processes without a kind", () => {
       const received = []
       const respond = (question) => (received.push(question), question)
       const run = yield* ownerAndCaller(
-        Shards.layer({ name: "echo", shards: 1, ...serving(untyped, respond) }),
+        BareShards.layer({ name: "echo", shards: 1, ...serving(bare, respond) }),
         Echo.layer()
       )
       for (const reply of yield* run(exchanges(Echo, update))) assert.isTrue(DateTime.isDateTime(reply.at))
@@ -229,9 +227,9 @@ describe("beside processes without a kind", () => {
     Effect.gen(function* () {
       const run = yield* ownerAndCaller(
         Echo.layer(serving(Echo, () => update)),
-        Shards.layer({ name: "echo", shards: 1 })
+        BareShards.layer({ name: "echo", shards: 1 })
       )
-      assert.deepStrictEqual(yield* run(exchanges(untyped, updateAsJson)), [updateAsJson, updateAsJson, updateAsJson])
+      assert.deepStrictEqual(yield* run(exchanges(bare, updateAsJson)), [updateAsJson, updateAsJson, updateAsJson])
     })
   )
 })

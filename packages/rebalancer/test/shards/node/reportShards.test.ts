@@ -2,7 +2,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, Logger, Stream } from "effect"
 import { TestClock } from "effect/testing"
 
-import { ShardLease, ShardStreams } from "../../../src/index.ts"
+import { ShardLease } from "../../../src/index.ts"
+import { bare } from "../../support/BareShards.ts"
 import { metricsText } from "../../../src/shards/run/metricsText.ts"
 import { finish, makeShardsCluster, until } from "../../support/shardProcesses.ts"
 
@@ -42,7 +43,7 @@ describe("what hosts report", () => {
   it.effect("shows open streams as a load", () =>
     Effect.gen(function* () {
       const cluster = yield* makeShardsCluster(["a"])
-      const { stream } = ShardStreams.make<null, never>()
+      const { stream } = bare
       const { directory, shards } = yield* cluster.start("a", { run: () => stream(() => Stream.never) })
       yield* finish(shards.ready)
       for (const key of ["x", "y"]) yield* Effect.forkChild(Stream.runDrain(shards.subscribe(key, null)))
@@ -91,7 +92,7 @@ describe("what hosts report", () => {
         throws: Stream.die("broken"),
         unsendable: Stream.make(() => 1)
       }
-      const run = () => ShardStreams.make<null, unknown>().stream(({ key }) => streams[key] ?? Stream.empty)
+      const run = () => bare.stream(({ key }) => streams[key] ?? Stream.empty)
       const { directory, shards } = yield* cluster.start("a", { run })
       yield* finish(shards.ready)
       for (const key of Object.keys(streams)) {

@@ -3,7 +3,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber, Metric } from "effect"
 import { TestClock } from "effect/testing"
 
-import { type ShardReadOptions, Shards, type ShardState } from "../../../src/index.ts"
+import { type ShardReadOptions, type ShardState } from "../../../src/index.ts"
+import { BareShards } from "../../support/BareShards.ts"
 import { count, finish, makeShardsCluster, until } from "../../support/shardProcesses.ts"
 
 /** Three voters whose shards take 7 s to load. */
@@ -24,8 +25,8 @@ const makeCluster = Effect.fnUntraced(function* (nodes: ReadonlyArray<string> = 
   return { ...cluster, start, loaded }
 })
 
-const read = (shards: Shards["Service"], key: string, options?: ShardReadOptions) =>
-  Effect.map(finish(Effect.provideService(Shards.read(key, null, options), Shards, shards)), ([, result]) => result)
+const read = (shards: BareShards["Service"], key: string, options?: ShardReadOptions) =>
+  Effect.map(finish(shards.read(key, null, options)), ([, result]) => result)
 
 describe("shards with a standby", () => {
   it.effect("have it in another zone, and a process without state reads in its own zone", () =>
@@ -188,14 +189,14 @@ describe("a drain of shards without a standby", () => {
   )
 })
 
-describe("Shards.layerLocal", () => {
+describe("local shards", () => {
   it.effect("opens the state and reads it", () =>
     Effect.gen(function* () {
-      const { answer, servedBy } = yield* read(yield* Shards, "one")
+      const { answer, servedBy } = yield* read(yield* BareShards, "one")
       assert.deepStrictEqual([answer, servedBy], ["one of 3", "local"])
     }).pipe(
       Effect.provide(
-        Shards.layerLocal({
+        BareShards.layerLocal({
           name: "rooms",
           shards: 1,
           state: {

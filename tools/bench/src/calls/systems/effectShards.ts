@@ -3,7 +3,7 @@ import { join } from "node:path"
 
 import type { Election } from "@coterie/election"
 import type { Membership, PeerCalls } from "@coterie/membership"
-import { ShardCalls, ShardKind, Shards } from "@coterie/rebalancer"
+import { ShardKind } from "@coterie/rebalancer"
 import { ShardCluster } from "@coterie/rebalancer/ShardCluster"
 import { Effect, Layer, Logger, ManagedRuntime } from "effect"
 import { RpcGroup } from "effect/rpc"
@@ -39,16 +39,6 @@ const systemOf = <A>({ call, caller, owner, ready }: Api<A>): CallSystem => {
 }
 
 const handler = ({ question }: { readonly question: Question }) => Effect.promise(() => handle(question))
-
-const calls = ShardCalls.make<Question, Answer>()
-
-/** `Shards` with `ShardCalls`. */
-export const shardCalls = systemOf({
-  owner: Shards.layer({ ...space, run: () => calls.answer(handler) }),
-  caller: Shards.layer(space),
-  ready: Shards.use(({ ready }) => ready),
-  call: calls.call
-})
 
 const Unchecked = ShardKind.make({
   ...space,

@@ -1,6 +1,5 @@
 /** One process's use of the servers, by the rules of the Redis store. */
 import {
-  isReplicated,
   majorityOf,
   type RedisReading,
   witnessesOfNewServer
@@ -103,7 +102,7 @@ export class Session {
     if (this.#without.includes("alwaysAskWitnesses")) {
       const known = Math.max(this.#replicasSeen.get(at) ?? 0, replicas.connected)
       this.#replicasSeen.set(at, known)
-      if (isReplicated({ ...replicas, known, hasWitnesses: true })) return true
+      if (replicas.acknowledged >= Math.max(1, known)) return true
     }
     return this.#majority(this.#store.witnessesAt(at)) === primary
   }

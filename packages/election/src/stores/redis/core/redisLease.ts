@@ -85,10 +85,3 @@ export interface Replication {
   readonly hasWitnesses: boolean
 }
 
-/**
- * Whether `WAIT` has confirmed a write for all replicas that are known.
- *
- * @deprecated This does not show that the server is still the primary. Ask the witnesses, and count with `majorityOf`.
- */
-export const isReplicated = ({ acknowledged, connected, hasWitnesses, known }: Replication): boolean =>
-  acknowledged >= (hasWitnesses ? Math.max(1, known) : Math.min(1, connected))

@@ -170,13 +170,4 @@ export const nextTick = (
   return { dueMillis: dueMillis + (dropped + 1) * intervalMillis, dropped }
 }
 
-/**
- * @deprecated Renamed to `recordGroups`.
- * @alias
- */
-export const listed = recordGroups
-/**
- * @deprecated Renamed to `recordListFailure`.
- * @alias
- */
-export const notListed = recordListFailure
+

@@ -28,8 +28,3 @@ export const agentCooldownMillis = ({ groups, ownAttempts }: PlacementState, now
   return earliest === undefined ? 0 : earliest.atMillis + minuteMillis - nowMillis
 }
 
-/**
- * @deprecated Renamed to `agentCooldownMillis`.
- * @alias
- */
-export const agentRestMillis = agentCooldownMillis

@@ -203,8 +203,3 @@ export const whyWait = (
     : undefined
 }
 
-/**
- * @deprecated Renamed to `evacuationCooldownMillis`.
- * @alias
- */
-export const evacuationRestMillis = evacuationCooldownMillis

@@ -88,8 +88,3 @@ const syncFirst = (turn: Turn, nowMillis: number): void => {
   state.health.verdictsHeldUntilMillis = nowMillis + state.options.streamTimeoutMillis
 }
 
-/**
- * @deprecated Renamed to `compensateStall`.
- * @alias
- */
-export const makeGood = compensateStall

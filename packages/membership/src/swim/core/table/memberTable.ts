@@ -202,14 +202,4 @@ const hashOf = (record: MemberRecord | undefined, fact: MemberKey | undefined): 
   return mix(mix(process, known.generation / 2 ** 32), known.incarnation)
 }
 
-/**
- * @deprecated Renamed to `reportedAs`.
- * @alias
- */
-export const shownAs = reportedAs
 
-/**
- * @deprecated Renamed to `troubleReportedAs`.
- * @alias
- */
-export const troubleShownAs = troubleReportedAs

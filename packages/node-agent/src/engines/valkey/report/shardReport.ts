@@ -2,7 +2,7 @@
 import { rowsOf, type ServerRow, type ShardRow } from "../health/core/clusterTable.ts"
 import type { ValkeyServerReport, ValkeyShardReport } from "./responses.ts"
 
-/** One shard of `store`. */
+/** One shard of `coterie engine`. */
 export const shardReport = (shard: ShardRow): ValkeyShardReport => ({
   id: shard.id,
   slots: shard.slots,

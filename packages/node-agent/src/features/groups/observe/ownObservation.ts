@@ -3,7 +3,7 @@
  * marked as old.
  */
 import type { ConsensusGroups, GroupStatus } from "@coterie/election"
-import type { Decision } from "@coterie/locality"
+import type { PlacementDecision } from "@coterie/locality"
 import { type Membership, monotonicMillis } from "@coterie/membership"
 import { Duration, Effect, Option, Result } from "effect"
 
@@ -103,7 +103,7 @@ export const colocatedSelf = ({ members, self }: Membership["Service"]): Effect.
   })
 
 /** A new leader's agent decides with its next pass only, but it has the round trips already. */
-const costsOf = (placer: LeaderPlacer | undefined, status: GroupStatus, decision: Decision | undefined) => {
+const costsOf = (placer: LeaderPlacer | undefined, status: GroupStatus, decision: PlacementDecision | undefined) => {
   if (status.leader !== status.self) return Effect.undefined
   return decision?.scores !== undefined && decision.leader === status.leader
     ? Effect.succeed(decision.scores)

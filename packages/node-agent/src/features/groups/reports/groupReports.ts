@@ -1,6 +1,6 @@
 /** Builds the API's reports about the groups and their leaders. */
 import { ConsensusError } from "@coterie/election"
-import type { Decision } from "@coterie/locality"
+import type { PlacementDecision } from "@coterie/locality"
 import { asOfNow } from "@coterie/locality/core/overtaken"
 import { Membership } from "@coterie/membership"
 import { Effect } from "effect"
@@ -88,7 +88,7 @@ export const groupsReport = Effect.fnUntraced(function* (
   return { ...head, engine, groups, ...(unlisted !== undefined && { missing: `at ${node}, ${unlisted}` }) }
 })
 
-const groupReport = (observed: GroupObservation, latest: Decision | undefined): GroupReport => {
+const groupReport = (observed: GroupObservation, latest: PlacementDecision | undefined): GroupReport => {
   const { electing, group, leader, nonVoters, self = "", term, trouble, voters } = observed
   if (trouble !== undefined) return { group, electing: false, voters: [], nonVoters: [], error: trouble.detail }
   // The newest decision may be about an earlier leader.

@@ -1,5 +1,5 @@
 /** Merges several agents' reports. Each entry comes from the agent that is responsible for it. */
-import type { Decision } from "@coterie/locality"
+import type { PlacementDecision } from "@coterie/locality"
 
 import { type GroupView, outranks } from "../../../runtime/engines/groups/core/groupView.ts"
 import { isQuorumLost } from "../../../runtime/engines/groups/core/quorum.ts"
@@ -55,5 +55,5 @@ const rank = ({ decision, error, leader, self, term = 0 }: GroupReport): Readonl
 ]
 
 /** Whether the decision only says that another agent decides. It is dropped if that agent reports too. */
-export const leavesItToOthers = ({ action }: Pick<Decision, "action">): boolean =>
+export const leavesItToOthers = ({ action }: Pick<PlacementDecision, "action">): boolean =>
   action._tag === "Stay" && action.reason._tag === "notLeader" && action.reason.leader !== undefined

@@ -2,7 +2,7 @@
 import { ConsensusGroups } from "@coterie/election"
 import { nodeOfReplica } from "@coterie/election/rules"
 import {
-  type Decision,
+  type PlacementDecision,
   EngineProbe,
   HeartbeatRowExchange,
   LeaderLocality,
@@ -162,7 +162,7 @@ const followDenials = Effect.fnUntraced(function* (locality: LeaderLocality["Ser
 const recordTransfers = Effect.fnUntraced(function* (locality: LeaderLocality["Service"]) {
   const events = yield* EventLog
   const { history, observer } = yield* Groups
-  const record = Effect.fnUntraced(function* (decision: Decision) {
+  const record = Effect.fnUntraced(function* (decision: PlacementDecision) {
     const { action, group, leader: from } = decision
     if (action._tag !== "Transfer") return
     const event = { _tag: "locality", decision }

@@ -8,10 +8,10 @@ import { StoreReport } from "../../../../src/features/groups/responses.ts"
 import { startFleet } from "../../../cli/localityFleet.ts"
 
 describe("right after handovers", () => {
-  it.effect("store shows what a write costs, before the new leader's agent has made a pass", () =>
+  it.effect("engine shows what a write costs, before the new leader's agent has made a pass", () =>
     Effect.gen(function* () {
       const { looks, run } = yield* startFleet({ options: { minRounds: 1 } })
-      const costs = Effect.map(run(["store", "--json"], "n2"), ({ out }) => {
+      const costs = Effect.map(run(["engine", "--json"], "n2"), ({ out }) => {
         const [group] = Schema.decodeSync(Schema.fromJsonString(StoreReport))(out).groups
         return { leader: group?.leader, millis: group?.replicas.map(({ writeMs }) => writeMs) }
       })

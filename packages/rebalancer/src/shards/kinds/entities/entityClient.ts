@@ -4,7 +4,7 @@ import { type Context, type Effect, Stream } from "effect"
 import type { NamedCall } from "../../calls/spans.ts"
 import type { ShardStreamOptions } from "../../model/ShardQuestion.ts"
 import type { ShardCallOptions } from "../../model/ShardsService.ts"
-import type { FullShards } from "../../node/deferredShards.ts"
+import type { ShardsService } from "../../model/ShardsService.ts"
 import { callWith, subscribeWith } from "../kindClient.ts"
 import type { Method } from "./methodCodecs.ts"
 
@@ -17,7 +17,7 @@ interface Invoke<R = never> {
   readonly subscribe: (...request: Request) => Stream.Stream<unknown, unknown, R>
 }
 
-const invokeAt = (shards: FullShards): Invoke => ({
+const invokeAt = (shards: ShardsService): Invoke => ({
   call: (method, key, request, options) => {
     const named: NamedCall = { timeout: options?.timeout, spanName: `${shards.name}.${method.name}` }
     return callWith(shards, method, { key, request, options: named })
@@ -37,7 +37,7 @@ const entityClient =
   }
 
 /** What the service of a kind has for its methods. */
-export const entityService = (methods: ReadonlyArray<Method>, shards: FullShards) => {
+export const entityService = (methods: ReadonlyArray<Method>, shards: ShardsService) => {
   const invoke = invokeAt(shards)
   return { client: entityClient(methods, invoke), "~invoke": invoke }
 }

@@ -1,4 +1,4 @@
-/** A Valkey Cluster with all that is known about each server, as `store` shows it. */
+/** A Valkey Cluster with all that is known about each server, as `coterie engine` shows it. */
 import type { ClusterSurvey, Inspection, ServerInfo } from "@coterie/rebalancer/engine/valkey"
 
 import { primaryIn, type Server, type Shard } from "./topology.ts"

@@ -6,34 +6,34 @@ import { assert, describe, it } from "@effect/vitest"
 import { Context, Deferred, Effect, Exit, Layer, Scope } from "effect"
 import { TestClock } from "effect/testing"
 
-import { ShardLease, Shards } from "../src/index.ts"
-import { shardsContract, ShardsWorld } from "../src/testing/index.ts"
+import { ShardKind, ShardLease, type ShardsOf } from "../src/index.ts"
+import { shardsContract, ShardsWorld } from "./support/shardsContract.ts"
 import { finish } from "./support/shardProcesses.ts"
 
-class Place extends Context.Service<Place, string>()("@coterie/rebalancer/test/Shards.contract.test/Place") {}
+class Place extends Context.Service<Place, string>()("test/Place") {}
 
-const space = { name: "rooms", shards: 8 }
+const Rooms = ShardKind.make({ name: "rooms", shards: 8 })
 
 /** Time passes while a process stops. */
-const shardsOf = Effect.fnUntraced(function* (layer: Layer.Layer<Shards>) {
+const shardsOf = Effect.fnUntraced(function* (layer: Layer.Layer<ShardsOf<"rooms">>) {
   const scope = yield* Scope.make()
   yield* Effect.addFinalizer(() => finish(Scope.close(scope, Exit.void)))
-  return yield* Effect.provide(Shards, yield* Scope.provide(Layer.build(layer), scope))
+  return yield* Effect.provide(Rooms, yield* Scope.provide(Layer.build(layer), scope))
 })
 
 const worlds = {
-  "Shards.layerLocal": Layer.succeed(ShardsWorld, {
-    start: (run) => shardsOf(Shards.layerLocal({ ...space, run })),
+  "a kind's layerLocal": Layer.succeed(ShardsWorld, {
+    start: (run) => shardsOf(Rooms.layerLocal({ run })),
     advance: TestClock.adjust
   }),
-  "Shards.layer": Layer.effect(
+  "a kind's layer": Layer.effect(
     ShardsWorld,
     Effect.gen(function* () {
       // Only a runs shards.
       const cluster = yield* TestCluster.make({ membership: "heartbeats", layer: () => Layer.empty })
       const services = Layer.succeedContext(yield* cluster.run("a", Effect.context<TestNodeServices>()))
       return {
-        start: (run) => shardsOf(Shards.layer({ ...space, run }).pipe(Layer.provide(services))),
+        start: (run) => shardsOf(Rooms.layer({ run }).pipe(Layer.provide(services))),
         advance: TestClock.adjust
       }
     })
@@ -44,7 +44,7 @@ describe.each(Object.entries(worlds))("%s", (_, world) => {
   for (const { name, run } of shardsContract) it.effect(name, () => Effect.provide(run, world))
 })
 
-describe("Shards.layer", () => {
+describe("a kind's layer", () => {
   it.effect("is refused where an election could have two leaders", () =>
     Effect.gen(function* () {
       const network = yield* makeMemoryNetwork
@@ -52,7 +52,7 @@ describe("Shards.layer", () => {
         Layer.provideMerge(HeartbeatMembership.layer({ cluster: "test", self: "a", peers: [] })),
         Layer.provide(network.layer("a"))
       )
-      const built = yield* Effect.exit(Layer.build(Layer.provide(Shards.layer(space), ground)))
+      const built = yield* Effect.exit(Layer.build(Layer.provide(Rooms.layer(), ground)))
       assert.include(String(built), "without them, a shard could run in two processes")
     })
   )
@@ -71,12 +71,9 @@ describe("the work of a shard", () => {
         if (++running === 2) yield* Deferred.succeed(bothRun, undefined)
       })
       // Nothing but the place is left to provide.
-      const layer: Layer.Layer<Shards, never, Place> = Shards.layerLocal({
-        name: "rooms",
-        shards: 2,
-        run: () => work
-      })
-      const shards = yield* Effect.provide(Shards, yield* Layer.build(layer))
+      const Two = ShardKind.make({ name: "rooms", shards: 2 })
+      const layer: Layer.Layer<ShardsOf<"rooms">, never, Place> = Two.layerLocal({ run: () => work })
+      const shards = yield* Effect.provide(Two, yield* Layer.build(layer))
       yield* Deferred.await(bothRun)
       yield* shards.drain
       assert.deepStrictEqual(ended, ["here 0", "here 1"])

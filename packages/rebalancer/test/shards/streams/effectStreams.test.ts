@@ -1,26 +1,26 @@
 import { assert, it } from "@effect/vitest"
 import { Data, Deferred, Effect, Fiber, Stream } from "effect"
 
-import { ShardLease, Shards, ShardStreams } from "../../../src/index.ts"
+import { ShardLease } from "../../../src/index.ts"
+import { bare, BareShards } from "../../support/BareShards.ts"
 
 class Sold extends Data.TaggedError("Sold")<{ readonly price: bigint }> {}
 
-const bids = ShardStreams.make<string, bigint, Sold>()
 
 it.live("an Effect stream brings items and a typed failure, and is interrupted when its reader has gone", () =>
   Effect.gen(function* () {
     const interrupted = yield* Deferred.make<void>()
     const open = Stream.ensuring(Stream.never, Deferred.succeed(interrupted, undefined))
     const run = () =>
-      bids.stream(({ question }) =>
+      bare.stream(({ question }) =>
         Stream.concat(Stream.make(1n, 2n), question === "open" ? open : Stream.fail(new Sold({ price: 2n })))
       )
     yield* Effect.gen(function* () {
-      assert.deepStrictEqual(yield* Stream.runCollect(Stream.take(bids.subscribe("lot", "open"), 2)), [1n, 2n])
+      assert.deepStrictEqual(yield* Stream.runCollect(Stream.take(bare.subscribe("lot", "open"), 2)), [1n, 2n])
       yield* Deferred.await(interrupted)
-      const failure = yield* Effect.flip(Stream.runDrain(bids.subscribe("lot", "sold")))
+      const failure = yield* Effect.flip(Stream.runDrain(bare.subscribe("lot", "sold")))
       assert.nestedInclude(failure, { outcome: "failed", "error._tag": "Sold", "error.price": 2n })
-    }).pipe(Effect.provide(Shards.layerLocal({ name: "lots", shards: 1, run })))
+    }).pipe(Effect.provide(BareShards.layerLocal({ name: "lots", shards: 1, run })))
   })
 )
 
@@ -30,11 +30,11 @@ it.live("a handler that waits for `ShardLease.leaving` answers when its shard is
     const handle = Effect.as(Effect.andThen(Deferred.succeed(asked, undefined), ShardLease.leaving), "leaving")
     const run = () => ShardLease.use((lease) => lease.answer(() => handle))
     yield* Effect.gen(function* () {
-      const shards = yield* Shards
+      const shards = yield* BareShards
       const answer = yield* Effect.forkChild(shards.call("lot", null))
       yield* Deferred.await(asked)
       yield* shards.drain
       assert.strictEqual(yield* Fiber.join(answer), "leaving")
-    }).pipe(Effect.provide(Shards.layerLocal({ name: "lots", shards: 1, run })))
+    }).pipe(Effect.provide(BareShards.layerLocal({ name: "lots", shards: 1, run })))
   })
 )

@@ -1,10 +1,10 @@
-/** What every layer of `Shards` promises to the work that it runs; run each case over a fresh `ShardsWorld`. */
+/** What every layer of a kind promises to the work that it runs; run each case over a fresh `ShardsWorld`. */
 import { broken, type ContractCase, expect } from "@coterie/membership/testing"
 import { Context, Deferred, Duration, Effect, Exit, Fiber, Option, Scope, Stream } from "effect"
 
-import type { Shards } from "../Shards.ts"
-import { shardOfKey } from "../shards/core/shardOfKey.ts"
-import { ShardLease } from "../shards/model/ShardLease.ts"
+import type { ShardsService } from "../../src/shards/model/ShardsService.ts"
+import { shardOfKey } from "../../src/shards/core/shardOfKey.ts"
+import { ShardLease } from "../../src/shards/model/ShardLease.ts"
 
 /** Where the contract starts a process that runs 8 shards. Nobody else runs any there. */
 export class ShardsWorld extends Context.Service<
@@ -13,11 +13,11 @@ export class ShardsWorld extends Context.Service<
     /** Starts shards in one process; closing the scope stops it. */
     start(
       run: (shard: number) => Effect.Effect<unknown, unknown, ShardLease | Scope.Scope>
-    ): Effect.Effect<Shards["Service"], never, Scope.Scope>
+    ): Effect.Effect<ShardsService, never, Scope.Scope>
     /** Lets time pass. */
     advance(duration: Duration.Duration): Effect.Effect<void>
   }
->()("@coterie/rebalancer/testing/shardsContract/ShardsWorld") {}
+>()("test/ShardsWorld") {}
 
 const step = Duration.millis(100)
 /** A minute: more than any start, handover or pause takes. */
@@ -42,7 +42,6 @@ const finished = Effect.fnUntraced(function* <A, E>(what: string, effect: Effect
 
 const isOwned = (lease: ShardLease["Service"]) => Effect.map(Effect.exit(lease.check), Exit.isSuccess)
 
-/** The contract of `Shards`. */
 export const shardsContract: ReadonlyArray<ContractCase<ShardsWorld>> = [
   {
     name: "runs every shard once, under a lease of its own, and is ready then",
