@@ -1,12 +1,3 @@
-import { oldPaths } from "./tools/repository/src/publicExports.ts"
-import { read } from "./tools/repository/src/Sources.ts"
-
-/** The public files that only an old import path leads to. knip finds the others in the manifest. */
-const oldSources = (name: string) => {
-  const manifest = read(`packages/${name}/package.json`)
-  return oldPaths(`packages/${name}`).flatMap(([, { source }]) => (manifest.includes(source) ? [] : source))
-}
-
 export default {
   ignoreExportsUsedInFile: { interface: true, type: true },
   workspaces: {
@@ -17,16 +8,16 @@ export default {
       ignoreBinaries: ["etcd", "openssl"]
     },
     "packages/membership": {
-      entry: ["test/support/*.program.ts", ...oldSources("membership")],
+      entry: ["test/support/*.program.ts"],
       project: ["src/**/*.ts", "test/**/*.ts"]
     },
     "packages/election": {
-      entry: ["test/support/*.program.ts", ...oldSources("election")],
+      entry: ["test/support/*.program.ts"],
       project: ["src/**/*.ts", "test/**/*.ts"],
       ignoreBinaries: ["unshare"]
     },
     "packages/rebalancer": {
-      entry: ["page/main.tsx", "test/*.example.ts", "test/support/*.program.ts", ...oldSources("rebalancer")],
+      entry: ["page/main.tsx", "test/*.example.ts", "test/support/*.program.ts"],
       project: ["page/**/*.{ts,tsx}", "src/**/*.ts", "test/**/*.ts"]
     },
     "packages/node-agent": {
@@ -54,7 +45,7 @@ export default {
         "umount"
       ]
     },
-    "packages/locality": { entry: [...oldSources("locality")], project: ["src/**/*.ts", "test/**/*.ts"] },
+    "packages/locality": { project: ["src/**/*.ts", "test/**/*.ts"] },
     "tools/*": { entry: ["src/*.ts"], project: ["**/*.ts"] },
     "tools/repository": {
       entry: ["src/*.ts"],

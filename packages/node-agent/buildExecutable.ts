@@ -31,7 +31,7 @@ const bundle = async (dir: string): Promise<void> => {
   await build({
     ...common,
     plugins: [],
-    input: "@coterie/rebalancer/plannerWorker",
+    input: "@coterie/rebalancer/internal/plannerWorker",
     // Stack traces show this name instead of the `data:` URL.
     output: {
       file: join(dir, "plannerWorker.js"),

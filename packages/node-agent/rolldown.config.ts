@@ -140,7 +140,7 @@ const licenses: Plugin = {
 export default defineConfig({
   ...sources,
   // The planner's thread looks for its file beside the chunks.
-  input: { bin: "src/bin.ts", "program/plannerWorker": "@coterie/rebalancer/plannerWorker" },
+  input: { bin: "src/bin.ts", "program/plannerWorker": "@coterie/rebalancer/internal/plannerWorker" },
   // Nothing else stays outside: the program runs wherever its files are copied to.
   plugins: [
     builtins,

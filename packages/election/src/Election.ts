@@ -15,8 +15,8 @@ export interface Leadership {
   /** The leader, or undefined if none is known. */
   readonly leader: NodeId | undefined
   /**
-   * Increases with every new leader. It starts again if all voters lose their state, or the store forgets the lease.
-   * It is a fencing token only if the strategy says so.
+   * Increases with every new leader. It starts again if all voters lose their state, or the store forgets the lease. It
+   * is a fencing token only if the strategy says so.
    */
   readonly term: number
 }
@@ -106,9 +106,7 @@ export class Election extends Context.Service<
      * strategy cannot choose its next leader. Fails with `NotLeading` if this node is not the leader.
      */
     transfer(to: NodeId): Effect.Effect<void, NotLeading | TransferRefused>
-    /**
-     * Whether terms are fencing tokens, so that work under `whileLeader` has a `LeaderLease.token`.
-     */
+    /** Whether terms are fencing tokens, so that work under `whileLeader` has a `LeaderLease.token`. */
     readonly termsFence: boolean
     /**
      * The longest time without a leader after the leader dies, provided that a majority is in contact. Undefined if the
@@ -134,4 +132,4 @@ export class Election extends Context.Service<
      */
     readonly explainWait?: Effect.Effect<string | undefined> | undefined
   }
->()("@coterie/election/Election") {}
+>()("@coterie/election/internal/Election") {}

@@ -4,8 +4,8 @@
  */
 import { setImmediate } from "node:timers/promises"
 
-import { OptionInvalid } from "@coterie/membership/options"
-import { checkLogger, layerLogger } from "@coterie/membership/programLogger"
+import { OptionInvalid } from "@coterie/membership/internal/options"
+import { checkLogger, layerLogger } from "@coterie/membership/internal/programLogger"
 import { Context, Duration, Effect, Exit, Layer, Predicate, Scope } from "effect"
 
 import {

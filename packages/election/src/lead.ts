@@ -4,7 +4,7 @@
  * Options name the place where the processes meet, and nothing else is to be assembled; the election is the same as
  * that of the layers.
  */
-import { checkLogger, layerLogger } from "@coterie/membership/programLogger"
+import { checkLogger, layerLogger } from "@coterie/membership/internal/programLogger"
 import { Cause, Duration, Effect, Exit, Fiber, Layer } from "effect"
 
 import { Election } from "./Election.ts"
@@ -19,7 +19,7 @@ import { type LeaderHandle, makeHandle } from "./leadership/leaderHandle.ts"
 import type { LeaseStore } from "./stores/LeaseStore.ts"
 
 export { type LeadOptions } from "./lead/electionAt.ts"
-export { type ProgramLogger } from "@coterie/membership/programLogger"
+export { type ProgramLogger } from "@coterie/membership/internal/programLogger"
 export { type Leading } from "./lead/promiseWork.ts"
 export { type LeaderHandle, type LeaderState } from "./leadership/leaderHandle.ts"
 

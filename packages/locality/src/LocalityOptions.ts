@@ -1,5 +1,5 @@
 /** The options of leader locality: one schema holds the defaults, the ranges and the relations between them. */
-import { duration, withDefault, wrongOption } from "@coterie/membership/options"
+import { duration, withDefault, wrongOption } from "@coterie/membership/internal/options"
 import { Duration, Schema } from "effect"
 
 import type { adjustableOptions } from "./placement/core/adjustableOptions.ts"

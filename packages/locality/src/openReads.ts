@@ -1,6 +1,6 @@
 /** Reads at a nearby replica for programs that do not use Effect. They need no agent. */
 import type { ReadLevel } from "@coterie/election"
-import { checkLogger, layerLogger, type LoggerOption } from "@coterie/membership/programLogger"
+import { checkLogger, layerLogger, type LoggerOption } from "@coterie/membership/internal/programLogger"
 import { Cause, Data, Effect, Exit, Scope } from "effect"
 
 import { makeReads, type ReadResult } from "./Reads.ts"

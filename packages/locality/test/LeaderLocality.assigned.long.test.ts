@@ -18,10 +18,7 @@ const uneven: InMemoryGroupsOptions = {
 
 /** A balancer tells every agent, as it does not know who will lead. */
 const want = (fleet: Fleet, wanted: Readonly<Record<string, string>>) =>
-  Effect.forEach(
-    nodes,
-    (node) => fleet.at(node).wantLeaders?.(new Map(Object.entries(wanted)), "5 millis") ?? Effect.void
-  )
+  Effect.forEach(nodes, (node) => fleet.at(node).wantLeaders(new Map(Object.entries(wanted)), "5 millis"))
 
 describe("LeaderLocality: leaders that a balancer spreads", () => {
   it.effect("go where they are wanted within two minutes, each once, and stay there", () =>
@@ -51,10 +48,7 @@ describe("LeaderLocality: leaders that a balancer spreads", () => {
         })
         const kept = new Map([["a", "n3"]])
         const keep = (wanted: ReadonlyMap<string, string>) =>
-          Effect.forEach(
-            nodes,
-            (node) => fleet.at(node).wantLeaders?.(wanted, 0, new Set(wanted.keys())) ?? Effect.void
-          )
+          Effect.forEach(nodes, (node) => fleet.at(node).wantLeaders(wanted, 0, new Set(wanted.keys())))
         yield* keep(kept)
         yield* TestClock.adjust("30 minutes")
         const world = yield* InMemoryGroups

@@ -60,7 +60,7 @@ describe("a transfer that waits for its turn", () => {
     "an undrain in a pause": ["draining", ({ locality }) => locality.setStance("paused"), "paused"],
     "a pin": [
       "normal",
-      ({ locality }) => locality.wantLeaders?.(new Map([["b", "far"]]), 0, new Set(["b"])) ?? Effect.void,
+      ({ locality }) => locality.wantLeaders(new Map([["b", "far"]]), 0, new Set(["b"])),
       "preferred"
     ],
     "the death of another voter": ["normal", ({ world }) => world.kill("n2"), "noSpare"],

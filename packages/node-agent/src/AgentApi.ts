@@ -2,7 +2,7 @@
  * The routes of the built-in features as one typed contract, for users' clients. The agent itself serves what its
  * features add to `Routes`.
  */
-import { ShardsGroup } from "@coterie/rebalancer/api/ShardsApi"
+import { ShardsGroup } from "@coterie/rebalancer/internal/ShardsApi"
 import { Schema } from "effect"
 
 import { apiOf, joinGroups } from "./api/apiOf.ts"

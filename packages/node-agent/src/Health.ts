@@ -4,8 +4,8 @@
  * All of it is kept in memory, so no probe waits for a peer, an engine or a disk.
  */
 import { monotonicMillis } from "@coterie/membership"
-import { makeAlarm, nextBeat } from "@coterie/membership/alarm"
-import { checkOptions, Time } from "@coterie/membership/options"
+import { makeAlarm, nextBeat } from "@coterie/membership/internal/alarm"
+import { checkOptions, Time } from "@coterie/membership/internal/options"
 import { type Cause, Clock, Context, Deferred, Duration, Effect, Layer, Metric, Predicate, Schema } from "effect"
 
 import { excuseLag, judgeLiveness, type LoopObservation, seeLoop, watchLoop } from "./runtime/health/core/liveness.ts"

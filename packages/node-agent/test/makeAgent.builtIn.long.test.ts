@@ -4,9 +4,9 @@ import { HttpTransport } from "@coterie/membership/transport/http"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, References, Schedule, Scope } from "effect"
 
-import { type AgentParts, AgentServices, builtInAgent } from "./builtInAgent.ts"
-import { configFrom } from "./AgentConfig.ts"
 import { newSwimKey } from "../src/config/sections/swimKey.ts"
+import { configFrom } from "./AgentConfig.ts"
+import { type AgentParts, AgentServices, builtInAgent } from "./builtInAgent.ts"
 import { freePorts } from "./e2e/AgentProcess.ts"
 import { temporaryFolder } from "./temporaryFolder.ts"
 

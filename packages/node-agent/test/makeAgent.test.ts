@@ -264,7 +264,11 @@ describe("a feature", () => {
       const mine = defineFeature({
         name: "mine",
         engines: { memory },
-        elections: { inMemory: { layer: ({ node }) => Layer.provide(LeaseElection.layer({ self: node.id }), LeaseStore.layerMemory) } },
+        elections: {
+          inMemory: {
+            layer: ({ node }) => Layer.provide(LeaseElection.layer({ self: node.id }), LeaseStore.layerMemory)
+          }
+        },
         layer: () =>
           Layer.effectDiscard(
             Workloads.use((workloads) =>

@@ -1,6 +1,6 @@
 /** The planner takes the owners and loads of the shards, and finds the moves that are worth making. */
-import { logSeldom } from "@coterie/membership/logSeldom"
-import { checkLayerOptions } from "@coterie/membership/options"
+import { logSeldom } from "@coterie/membership/internal/logSeldom"
+import { checkLayerOptions } from "@coterie/membership/internal/options"
 import { Context, Effect, Layer, Schema, Semaphore } from "effect"
 
 import type { ExplainedPlan, Plan } from "./planner/core/model/plan.ts"

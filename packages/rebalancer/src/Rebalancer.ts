@@ -5,8 +5,8 @@
  * `Overrides` is provided, it empties drained nodes. During a pause it starts only moves that empty a node, and none
  * while it cannot read the overrides.
  */
-import { reportDefect } from "@coterie/membership/keepRunning"
-import { checkLayerOptions } from "@coterie/membership/options"
+import { reportDefect } from "@coterie/membership/internal/keepRunning"
+import { checkLayerOptions } from "@coterie/membership/internal/options"
 import { Cause, Context, DateTime, Duration, Effect, Latch, Layer, PubSub, Semaphore, Stream } from "effect"
 
 import type { DecidedPlan } from "./planner/core/explain/explain.ts"
@@ -54,8 +54,8 @@ export class Rebalancer extends Context.Service<
 >()("@coterie/rebalancer/Rebalancer") {
   /**
    * A rebalancer over any placement and with any planner; the planner also limits how much a sweep moves. It is idle
-   * until you call `run` or `sweepOnce`. An invalid option is a defect (`OptionInvalid`): decode untrusted options
-   * with `RebalancerOptions`.
+   * until you call `run` or `sweepOnce`. An invalid option is a defect (`OptionInvalid`): decode untrusted options with
+   * `RebalancerOptions`.
    *
    * @example
    *   import { ElectionGate, type MigrationDispatcher, type Placement, Planner, Rebalancer } from "@coterie/rebalancer"

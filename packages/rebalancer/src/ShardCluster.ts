@@ -4,7 +4,7 @@
  */
 import type { Election } from "@coterie/election"
 import type { Membership, PeerCalls } from "@coterie/membership"
-import { checkLayerOptions, type OptionInvalid, type OptionsInput } from "@coterie/membership/options"
+import { checkLayerOptions, type OptionInvalid, type OptionsInput } from "@coterie/membership/internal/options"
 import { Effect, Layer, Schema } from "effect"
 
 import { shardSetOptions } from "./shards/model/ShardsOptions.ts"

@@ -1,13 +1,12 @@
+import { untilAborted } from "@coterie/election/internal/untilAborted"
 /**
  * Shards for programs that do not use Effect: an async function that runs for each shard, in one process at a time.
  *
- * The options say how the processes find each other, and nothing else needs to be set up. It is built on
- * a `ShardKind`.
+ * The options say how the processes find each other, and nothing else needs to be set up. It is built on a `ShardKind`.
  */
-import { untilProcessStops } from "@coterie/election/lead/untilProcessStops"
-import { untilAborted } from "@coterie/election/untilAborted"
-import type { OptionsInput } from "@coterie/membership/options"
-import { layerLogger } from "@coterie/membership/programLogger"
+import { untilProcessStops } from "@coterie/election/internal/untilProcessStops"
+import type { OptionsInput } from "@coterie/membership/internal/options"
+import { layerLogger } from "@coterie/membership/internal/programLogger"
 import { Cause, Deferred, Duration, Effect, Exit, Fiber, Layer, Predicate, type Schema } from "effect"
 
 import type { ShardOwner } from "./shards/model/ShardsService.ts"
@@ -24,7 +23,7 @@ import { standAside } from "./shards/run/standAside.ts"
 import { beginHandover } from "./shards/run/stopTogether.ts"
 
 export type { CallOptions, OwnedShard, ShardCallResult } from "./shards/promises/promiseApi.ts"
-export type { ProgramLogger as ShardsLogger } from "@coterie/membership/programLogger"
+export type { ProgramLogger as ShardsLogger } from "@coterie/membership/internal/programLogger"
 export { shardOfKey } from "./shards/core/shardOfKey.ts"
 export { ShardCallFailed } from "./shards/model/ShardCallFailed.ts"
 export type { ShardCall } from "./shards/model/ShardLease.ts"

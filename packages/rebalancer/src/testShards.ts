@@ -7,8 +7,8 @@
 import { clearImmediate, setImmediate } from "node:timers"
 
 import { NodeId } from "@coterie/membership"
-import { OptionInvalid, type OptionsInput, timeProblem, withDefault } from "@coterie/membership/options"
-import { layerLogger } from "@coterie/membership/programLogger"
+import { OptionInvalid, type OptionsInput, timeProblem, withDefault } from "@coterie/membership/internal/options"
+import { layerLogger } from "@coterie/membership/internal/programLogger"
 import { type Array as Arr, Effect, Predicate, Scheduler, Schema } from "effect"
 
 import { makeMemoryCluster } from "./shards/memory/memoryCluster.ts"

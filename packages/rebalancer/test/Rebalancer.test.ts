@@ -32,7 +32,8 @@ describe("a sweep", () => {
 
   it.effect("makes the same moves on every node that sees the same cluster", () =>
     Effect.gen(function* () {
-      const [first, second] = [yield* makeWorld(), yield* makeWorld()]
+      const first = yield* makeWorld()
+      const second = yield* makeWorld()
       assert.deepStrictEqual((yield* first.rebalancer.sweepOnce).action, (yield* second.rebalancer.sweepOnce).action)
     })
   )
@@ -214,7 +215,6 @@ describe("a dispatch", () => {
       assert.deepStrictEqual(yield* samples("rebalancer_loop_errors_total"), { "kind=none": 0 })
     }).pipe(withOwnMetrics)
   )
-
 })
 
 describe("decisions", () => {
@@ -292,5 +292,4 @@ describe("options", () => {
     assert.isTrue(Exit.isFailure(result))
     assert.include(Exit.isFailure(result) ? Cause.pretty(result.cause) : "", key)
   })
-
 })

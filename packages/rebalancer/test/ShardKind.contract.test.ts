@@ -7,8 +7,8 @@ import { Context, Deferred, Effect, Exit, Layer, Scope } from "effect"
 import { TestClock } from "effect/testing"
 
 import { ShardKind, ShardLease, type ShardsOf } from "../src/index.ts"
-import { shardsContract, ShardsWorld } from "./support/shardsContract.ts"
 import { finish } from "./support/shardProcesses.ts"
+import { shardsContract, ShardsWorld } from "./support/shardsContract.ts"
 
 class Place extends Context.Service<Place, string>()("test/Place") {}
 

@@ -211,7 +211,10 @@ describe("a kind in a cluster", () => {
         ({ question }) =>
           question.by === "crowd" ? Effect.fail(new RoomFull({ seats: 8 })) : Effect.succeed({ at: question.at, by })
       const start = yield* makeNodes
-      const untyped = yield* start("a", BareShards.layer({ name: "visits", shards: 4, run: () => bare.answer(handler("a")) }))
+      const untyped = yield* start(
+        "a",
+        BareShards.layer({ name: "visits", shards: 4, run: () => bare.answer(handler("a")) })
+      )
       const typed = yield* start("b", Visits.layer({ run: () => Visits.answer(handler("b")) }))
       const client = yield* start("c", Visits.layer())
       yield* client.run(Visits.use(({ ready }) => ready))

@@ -45,8 +45,7 @@ const memberships = {
   )
 }
 const Rooms = ShardKind.make({ name: "rooms", shards: 6 })
-const withShards = (election) =>
-  Layer.provide(Rooms.layer({ run: () => Effect.never }), election)
+const withShards = (election) => Layer.provide(Rooms.layer({ run: () => Effect.never }), election)
 const buildFresh = (layer) => Layer.build(Layer.fresh<never, never, never>(layer))
 const stacks = {
   "shards over voters": () =>

@@ -2,7 +2,7 @@
 import { readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 
-import { declarationsOf, type ExportMap, namedExports, oldPaths } from "./publicExports.ts"
+import { declarationsOf, type ExportMap, namedExports } from "./publicExports.ts"
 import { root } from "./Sources.ts"
 import { run } from "./UserFolder.ts"
 
@@ -16,7 +16,6 @@ export const checkDeclarations = (names: ReadonlyArray<string>, folder: string):
     const { exports } = JSON.parse(readFileSync(join(cwd, "package.json"), "utf8")) as { exports: ExportMap }
     return namedExports(exports)
       .flatMap(([, target]) => (typeof target === "string" ? [] : [declarationsOf(target.default)]))
-      .concat(oldPaths(`packages/${name}`).map(([path]) => `dist/old/${path}.d.ts`))
       .filter((file) => !needsMore.test(file))
       .map((file) => join(cwd, file))
   })

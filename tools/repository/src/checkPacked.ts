@@ -2,7 +2,7 @@
 import { existsSync, readFileSync } from "node:fs"
 import { join } from "node:path"
 
-import { declarationsOf, type ExportMap, namedExports, oldPaths } from "./publicExports.ts"
+import { declarationsOf, type ExportMap, namedExports } from "./publicExports.ts"
 import { read } from "./Sources.ts"
 
 /** Some of what each package is known to bundle. */
@@ -43,10 +43,7 @@ export const checkPacked = (name: string, userFolder: string): void => {
     ...(bundled[name] ?? []).flatMap((one) =>
       packed("dist/THIRD-PARTY-NOTICES.txt")?.includes(one) === true ? [] : [`the notice of ${one}`]
     ),
-    ...namedExports(exports).flatMap(([path, target]) => (hasTypes(target) ? [] : [`types for ${path}`])),
-    ...oldPaths(`packages/${name}`).flatMap(([path]) =>
-      packed(`dist/old/${path}.d.ts`) === undefined ? [`types for ${path}`] : []
-    )
+    ...namedExports(exports).flatMap(([path, target]) => (hasTypes(target) ? [] : [`types for ${path}`]))
   ]
   if (missing.length > 0) throw new Error(`the packed @coterie/${name} lacks ${missing.join(", ")}`)
 }

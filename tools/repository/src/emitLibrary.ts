@@ -3,13 +3,13 @@
  * than on running it, so sources that are always loaded together share a file. Each source is in exactly one file,
  * which gives every service one identity.
  */
-import { globSync, mkdirSync, rmSync, writeFileSync } from "node:fs"
-import { dirname, isAbsolute, join, posix, relative } from "node:path"
+import { globSync, rmSync, writeFileSync } from "node:fs"
+import { isAbsolute, join, relative } from "node:path"
 
-import { build, type PreRenderedChunk, type RolldownOutput } from "rolldown"
+import { build, type PreRenderedChunk } from "rolldown"
 
 import { lightImports } from "./lightImports.ts"
-import { entryPoints, oldPaths } from "./publicExports.ts"
+import { entryPoints } from "./publicExports.ts"
 import { root } from "./Sources.ts"
 
 /**
@@ -32,27 +32,6 @@ const chunkFileNames = ({ moduleIds }: PreRenderedChunk): string =>
  */
 const nearestManifest = `${JSON.stringify({ type: "module", sideEffects: false })}\n`
 
-/**
- * Writes a module and its declarations for each old path, to where the manifest's pattern leads. Both re-export only
- * the path's own names.
- */
-const emitOldPaths = (folder: string, dir: string, { output }: RolldownOutput): void => {
-  rmSync(join(dir, "old"), { recursive: true, force: true })
-  const values = new Map(output.map((file) => [file.fileName, file.type === "chunk" ? file.exports : []]))
-  for (const [path, { names, source }] of oldPaths(folder)) {
-    const module = source.replace(/^src\/(.*)\.ts$/, "$1.js")
-    const from = posix.relative(posix.dirname(`old/${path}`), module)
-    const write = (extension: string, list: ReadonlyArray<string>) =>
-      writeFileSync(join(dir, "old", path + extension), `export { ${list.join(", ")} } from "${from}"\n`)
-    mkdirSync(dirname(join(dir, "old", path)), { recursive: true })
-    write(".d.ts", names)
-    write(
-      ".js",
-      names.filter((name) => values.get(module)?.includes(name) === true)
-    )
-  }
-}
-
 /** Replaces the JavaScript in `dir` by that of the library in `folder`, such as `packages/election`. */
 export const emitLibrary = async (folder: string, dir: string): Promise<void> => {
   const cwd = join(root, folder)
@@ -62,7 +41,7 @@ export const emitLibrary = async (folder: string, dir: string): Promise<void> =>
     ...globSync("src/**/builtPage.ts", { cwd })
   ]
   for (const file of globSync("**/*.{js,js.map}", { cwd: dir })) rmSync(join(dir, file))
-  const built = await build({
+  await build({
     cwd,
     input: Object.fromEntries(entries.map((file) => [file.slice("src/".length, -".ts".length), join(cwd, file)])),
     tsconfig: join(cwd, "tsconfig.src.json"),
@@ -84,6 +63,5 @@ export const emitLibrary = async (folder: string, dir: string): Promise<void> =>
       sourcemapExcludeSources: true
     }
   })
-  emitOldPaths(folder, dir, built)
   writeFileSync(join(dir, "package.json"), nearestManifest)
 }

@@ -9,7 +9,7 @@ import { fileURLToPath } from "node:url"
 import type { Plugin } from "rolldown"
 import { type ESTree, parseSync } from "rolldown/utils"
 
-import { entryPoints, namesByPath } from "./publicExports.ts"
+import { entryPoints } from "./publicExports.ts"
 import { root } from "./Sources.ts"
 
 /**
@@ -31,11 +31,8 @@ const statementsOf = (file: string, source = readFileSync(file, "utf8")) => pars
 
 const nameOf = (node: ESTree.ModuleExportName): string => (node.type === "Literal" ? node.value : node.name)
 
-/**
- * The public path of a file that exports this name, or the whole module. Not all of our files have one, and an old path
- * lacks newer names.
- */
-type PathOf = (file: string, name?: string) => string | undefined
+/** The path under which a file can be imported. Not all of our files have one. */
+type PathOf = (file: string) => string | undefined
 
 /** The file of a barrel, and the public paths of the files that it names. */
 const locate = (specifier: string): { index: string; pathOf: PathOf } => {
@@ -46,11 +43,9 @@ const locate = (specifier: string): { index: string; pathOf: PathOf } => {
     }
   const folder = `packages/${basename(specifier)}`
   const paths = [...entryPoints(folder)]
-  const names = namesByPath(folder)
   return {
     index: join(root, folder, "src/index.ts"),
-    pathOf: (file, name = "") =>
-      paths.findLast(([path, source]) => join(root, source) === file && names.get(path)?.includes(name) === true)?.[0]
+    pathOf: (file) => paths.find(([, source]) => join(root, source) === file)?.[0]
   }
 }
 
@@ -62,7 +57,7 @@ const readBarrel = (specifier: string): ReadonlyMap<string, Origin> => {
     if (statement.source === null) continue
     const file = join(dirname(index), statement.source.value)
     const add = (exported: ESTree.ModuleExportName, name?: string) => {
-      const module = pathOf(file, name)
+      const module = pathOf(file)
       if (module !== undefined) origins.set(nameOf(exported), { module, name })
     }
     if (statement.type === "ExportNamedDeclaration")

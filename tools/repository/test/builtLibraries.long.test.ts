@@ -9,14 +9,13 @@ import { dirname, join, resolve } from "node:path"
 import { afterAll, assert, beforeAll, it } from "vitest"
 
 import { emitLibrary } from "../src/emitLibrary.ts"
-import { entryPoints, namesByPath } from "../src/publicExports.ts"
+import { entryPoints } from "../src/publicExports.ts"
 import { read, root } from "../src/Sources.ts"
 import { run } from "../src/UserFolder.ts"
 import { listModules } from "../src/withDaemon.ts"
 
 const libraries = ["membership", "election", "locality", "rebalancer"]
 const entries = libraries.flatMap((name) => Array.from(entryPoints(`packages/${name}`)))
-const names = libraries.flatMap((name) => Array.from(namesByPath(`packages/${name}`)))
 const paths = entries.map(([path]) => path)
 
 // Inside the repository, where the libraries find their dependencies.
@@ -69,12 +68,11 @@ it("a core loads nothing of Effect", () => {
   assert.notInclude(printedBy(cores.map((path) => `import "${path}"`).join("\n"), listModules), "/effect/")
 })
 
-const listExports = (module) => `const names = ${JSON.stringify(Object.fromEntries(names))}
-  for (const [path, source] of ${JSON.stringify(entries)})
+const listExports = (module) => `for (const [path, source] of ${JSON.stringify(entries)})
     if (!path.endsWith("plannerWorker")) console.log(path, ${module}.join())`
 
-it("every path exports the values of its source, and an old path only its own", () => {
-  const ofSource = "Object.keys(await import(`./${source}`)).filter((name) => names[path].includes(name))"
+it("every path exports the values of its source", () => {
+  const ofSource = "Object.keys(await import(`./${source}`))"
   const fromSources = run(
     process.execPath,
     ["--conditions=@coterie/source", "--input-type=module", "-e", listExports(ofSource)],

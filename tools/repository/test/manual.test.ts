@@ -9,12 +9,10 @@ const isService = (value) =>
 
 describe("the manual", () => {
   it.each(["membership", "election", "locality", "rebalancer"])(
-    "names every service that %s exports from its root and has not deprecated",
+    "names every service that %s exports from its root",
     async (library) => {
-      const marked = read(`packages/${library}/src/index.ts`).matchAll(/@deprecated [^]*?\*\/\n\s*(\w+)/g)
-      const deprecated = new Set(Array.from(marked, ([, name]) => name))
       const services = Object.entries(await import(`../../../packages/${library}/src/index.ts`))
-        .filter(([name, value]) => isService(value) && !deprecated.has(name))
+        .filter(([, value]) => isService(value))
         .map(([name]) => name)
       const page = read("docs/reference/services.md")
       assert.isAbove(services.length, 5)

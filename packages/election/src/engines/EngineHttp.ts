@@ -4,7 +4,7 @@
  *
  * No redirect is followed, so that credentials go nowhere but to the node they are for.
  */
-import type { HttpFailure } from "@coterie/membership/httpPool"
+import type { HttpFailure } from "@coterie/membership/internal/httpPool"
 import { Context, Duration, Effect, Metric, RcMap, Redacted, type Scope, Semaphore } from "effect"
 
 import { ProtocolViolation, TimedOut, Unavailable } from "../ConsensusGroups.ts"

@@ -5,7 +5,7 @@
  * a call to a hung replica immediately fails with `TimedOut`. No replica campaigns by itself: `elect` sets the next
  * leader.
  */
-import { checkLayerOptions } from "@coterie/membership/options"
+import { checkLayerOptions } from "@coterie/membership/internal/options"
 import { Context, Duration, Effect, Layer, Schema } from "effect"
 
 import {

@@ -6,8 +6,8 @@
 import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from "node:http2"
 import type { ConnectionOptions } from "node:tls"
 
-import { answerTooLarge, type HttpFailure, httpFailure } from "@coterie/membership/httpPool"
-import { lookup } from "@coterie/membership/sharedLookup"
+import { answerTooLarge, type HttpFailure, httpFailure } from "@coterie/membership/internal/httpPool"
+import { lookup } from "@coterie/membership/internal/sharedLookup"
 import { Effect, type Scope } from "effect"
 
 import type { GrpcAnswer } from "./etcd/core/etcdGrpc.ts"

@@ -1,5 +1,5 @@
 /** The options that drivers of engines have in common: durations, bounds, origins and TLS. */
-import { timeProblem, withDefault } from "@coterie/membership/options"
+import { timeProblem, withDefault } from "@coterie/membership/internal/options"
 import { Schema } from "effect"
 
 /** A whole number within bounds, with a default. */

@@ -115,5 +115,3 @@ const watch = Effect.fnUntraced(function* <Reading extends { readonly status: Gr
     yield* Effect.sleep(group.verifyInterval)
   }
 })
-
-

@@ -5,7 +5,7 @@
  * It works with the fencing tokens of any election. A leader that stalls in the middle of a write blocks the next
  * leader for `timeout`; then the server ends its transaction.
  */
-import { checkLayerOptions, duration, timeProblem } from "@coterie/membership/options"
+import { checkLayerOptions, duration, timeProblem } from "@coterie/membership/internal/options"
 import { Effect, Schema, Semaphore } from "effect"
 import { escapeIdentifier, type Pool, type PoolClient } from "pg"
 

@@ -5,7 +5,7 @@
  * database, a leader is refused as soon as the lease has gone to another one, even before that one has written
  * anything.
  */
-import { withDefault } from "@coterie/membership/options"
+import { withDefault } from "@coterie/membership/internal/options"
 import { Context, Effect, Schema } from "effect"
 
 import type { SqlStatement } from "../stores/leaseSql.ts"

@@ -7,7 +7,7 @@
  */
 import type { DatabaseSync } from "node:sqlite"
 
-import { checkLayerOptions, duration, timeProblem } from "@coterie/membership/options"
+import { checkLayerOptions, duration, timeProblem } from "@coterie/membership/internal/options"
 import { Effect, Predicate, Schema, type Scope, Semaphore } from "effect"
 
 import { createLeaseTable, leaseTable } from "../stores/leaseSql.ts"

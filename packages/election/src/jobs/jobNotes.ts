@@ -2,7 +2,7 @@
  * The two notes beside a lease that jobs use: `jobs` has the last tick of each job, and `outcomes` says how the last
  * runs ended.
  */
-import { logSeldom } from "@coterie/membership/logSeldom"
+import { logSeldom } from "@coterie/membership/internal/logSeldom"
 import { Effect, Schema } from "effect"
 
 import { type Holder, LeaseStore, type LeaseStoreError } from "../stores/LeaseStore.ts"
@@ -48,8 +48,7 @@ const reader =
   <A extends object>(note: string, json: Schema.Codec<A, string>, empty: A) =>
   (name: string): Effect.Effect<Opened<A>, LeaseStoreError, LeaseStore> =>
     Effect.gen(function* () {
-      const { notes, system } = yield* LeaseStore
-      if (notes === undefined) return yield* Effect.die(new Error(`jobs need notes, and ${system} keeps none`))
+      const { notes } = yield* LeaseStore
       const found = yield* notes.read(name, note)
       const unreadable = Effect.logWarning("the record of scheduled jobs cannot be read, and will be replaced", {
         name,

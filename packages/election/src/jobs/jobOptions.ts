@@ -12,8 +12,8 @@ import {
   timeProblem,
   warnOfUnknown,
   wrongOption
-} from "@coterie/membership/options"
-import type { LoggerOption } from "@coterie/membership/programLogger"
+} from "@coterie/membership/internal/options"
+import type { LoggerOption } from "@coterie/membership/internal/programLogger"
 import { Duration, Effect, Schema } from "effect"
 
 import { placeOptions, placeProblem } from "../lead/meetingPlace.ts"

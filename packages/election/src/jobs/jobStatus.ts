@@ -1,8 +1,4 @@
-/**
- * Reads the outcome of a job's last run, and writes nothing.
- *
- * Internal: this path is exported for `coterie jobs`. Applications use `status` of `openJobs`.
- */
+/** Reads the outcome of a job's last run, and writes nothing. */
 import { monotonicMillis } from "@coterie/membership"
 import { DateTime, Duration, Effect, Layer, Result, Schema } from "effect"
 

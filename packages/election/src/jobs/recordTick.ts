@@ -1,5 +1,5 @@
 /** What a tick reads and writes in the notes beside its job's lease. */
-import { logSeldom } from "@coterie/membership/logSeldom"
+import { logSeldom } from "@coterie/membership/internal/logSeldom"
 import { Clock, Duration, Effect, Schedule } from "effect"
 
 import type { LeaseStore, LeaseStoreError } from "../stores/LeaseStore.ts"

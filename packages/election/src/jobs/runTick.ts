@@ -1,8 +1,4 @@
-/**
- * Runs one tick of a job in one process: wins the job's lease, records the tick, runs the job, and records the outcome.
- *
- * Internal: this path is exported for `coterie lead --period`. Applications use `openJobs` of `@coterie/election/jobs`.
- */
+/** Runs one tick of a job in one process: wins the job's lease, records the tick, runs the job, and records the outcome. */
 import { monotonicMillis } from "@coterie/membership"
 import { Clock, Duration, Effect, Random, Schema, Semaphore } from "effect"
 

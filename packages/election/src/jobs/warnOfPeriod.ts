@@ -1,5 +1,5 @@
 /** Warnings that a job's schedule does not fit its `period`. */
-import { logSeldom } from "@coterie/membership/logSeldom"
+import { logSeldom } from "@coterie/membership/internal/logSeldom"
 import { Effect } from "effect"
 
 import { comeTooOften, type Runs } from "./core/runs.ts"

@@ -1,4 +1,4 @@
-import { OptionInvalid } from "@coterie/membership/options"
+import { OptionInvalid } from "@coterie/membership/internal/options"
 import { Predicate } from "effect"
 
 /** Throws `OptionInvalid` unless the option `signal` is unset or an `AbortSignal`. */

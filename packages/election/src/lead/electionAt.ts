@@ -2,8 +2,14 @@
 import { hostname } from "node:os"
 import process from "node:process"
 
-import { checkOptions, duration, type OptionsInput, timeProblem, withDefault } from "@coterie/membership/options"
-import type { LoggerOption } from "@coterie/membership/programLogger"
+import {
+  checkOptions,
+  duration,
+  type OptionsInput,
+  timeProblem,
+  withDefault
+} from "@coterie/membership/internal/options"
+import type { LoggerOption } from "@coterie/membership/internal/programLogger"
 import { Effect, Layer, Schema } from "effect"
 
 import type { Election } from "../Election.ts"

@@ -2,7 +2,7 @@
  * `runShards` holds its lease as `node@address`, so that the others find it. `lead` holds it under the node's name
  * alone.
  */
-import { OptionInvalid } from "@coterie/membership/options"
+import { OptionInvalid } from "@coterie/membership/internal/options"
 import { Effect, Stream } from "effect"
 
 import type { Election } from "../Election.ts"

@@ -1,6 +1,6 @@
 /** The options that name the place where processes meet: a store that all of them reach, or the processes themselves. */
 import { NodeId } from "@coterie/membership"
-import { Time, wrongOption } from "@coterie/membership/options"
+import { Time, wrongOption } from "@coterie/membership/internal/options"
 import { Duration, Effect, Predicate, Schema } from "effect"
 
 import { isPgPool } from "../stores/postgres/postgresPool.ts"

@@ -1,5 +1,5 @@
 /** Lease stores by a name in one line, such as `sqlite:coterie.db`; only the code of that store is loaded. */
-import { OptionInvalid } from "@coterie/membership/options"
+import { OptionInvalid } from "@coterie/membership/internal/options"
 import { Duration, Effect, type Layer, Redacted } from "effect"
 
 import { readHttpStoreUrl } from "../stores/httpStoreUrl.ts"

@@ -1,4 +1,3 @@
-/** Internal: this path is exported for `runShards`. */
 import { Effect } from "effect"
 
 /** Returns when the signal is aborted; never without one. */

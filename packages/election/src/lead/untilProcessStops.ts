@@ -126,7 +126,6 @@ export interface ShutdownHook {
   readonly ended: () => void
 }
 
-
 /**
  * A bundler such as that of Next.js may load this module twice. The first copy serves both, or each would take the
  * other for the program.

@@ -4,8 +4,8 @@
  *
  * The time comes from the lease clock, which keeps running while the machine is suspended.
  */
-import { makeAlarm } from "@coterie/membership/alarm"
-import { keepRunning } from "@coterie/membership/keepRunning"
+import { makeAlarm } from "@coterie/membership/internal/alarm"
+import { keepRunning } from "@coterie/membership/internal/keepRunning"
 import { Clock, Effect, Latch, Semaphore } from "effect"
 
 import { leaseTimeReader } from "./SuspendClock.ts"

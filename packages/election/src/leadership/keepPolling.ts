@@ -1,7 +1,7 @@
 /** Polls an election regularly, except while it rests. */
 import { monotonicMillisOf } from "@coterie/membership"
-import { makeAlarm, nextBeat } from "@coterie/membership/alarm"
-import { keepRunning } from "@coterie/membership/keepRunning"
+import { makeAlarm, nextBeat } from "@coterie/membership/internal/alarm"
+import { keepRunning } from "@coterie/membership/internal/keepRunning"
 import { Clock, Duration, Effect } from "effect"
 
 import { leaseTimeReader } from "./SuspendClock.ts"

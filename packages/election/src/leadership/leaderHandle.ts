@@ -29,8 +29,8 @@ export interface LeaderHandle {
    */
   readonly onChange: (listener: (state: LeaderState) => unknown) => () => void
   /**
-   * Leaves the election, and resolves once leadership is handed over. It first waits
-   * until a second has passed since `isLeader()` last returned true.
+   * Leaves the election, and resolves once leadership is handed over. It first waits until a second has passed since
+   * `isLeader()` last returned true.
    */
   readonly stop: () => Promise<void>
 }

@@ -3,7 +3,7 @@
  * interrupted.
  */
 import type { NodeId } from "@coterie/membership"
-import { closingTimeout } from "@coterie/membership/closingTimeout"
+import { closingTimeout } from "@coterie/membership/internal/closingTimeout"
 import { type Duration, Effect, Exit, Fiber, Scope } from "effect"
 
 import { type Election, type Leadership, NotLeading, TransferRefused } from "../Election.ts"

@@ -5,8 +5,8 @@
  * new leader continues from the last confirmed change, even if that change never reached its own copy.
  */
 import { DocumentInvalid, DocumentTooLarge, PeerCall, PeerCalls, VersionedDocument } from "@coterie/membership"
-import { keepRunning } from "@coterie/membership/keepRunning"
-import { OptionInvalid } from "@coterie/membership/options"
+import { keepRunning } from "@coterie/membership/internal/keepRunning"
+import { OptionInvalid } from "@coterie/membership/internal/options"
 import { Effect, Equal, Predicate, Schema, SchemaParser, SchemaTransformation, Stream } from "effect"
 
 import { Election } from "../Election.ts"

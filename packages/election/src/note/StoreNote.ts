@@ -1,5 +1,5 @@
 /** `LeaderNote` stored with the lease of a `LeaseElection`. It is as durable as that store. */
-import { checkLayerOptions, OptionInvalid } from "@coterie/membership/options"
+import { checkLayerOptions, OptionInvalid } from "@coterie/membership/internal/options"
 import { Effect, Layer, Schema } from "effect"
 
 import { LeaderLease, type LeadershipLost } from "../leadership/LeaderLease.ts"
@@ -29,10 +29,6 @@ const note = "text"
 const make = Effect.fnUntraced(function* (name: string) {
   const store = yield* LeaseStore
   const { notes, system } = store
-  if (notes === undefined) {
-    const detail = `the store ${system} keeps no notes beside its leases`
-    return yield* Effect.die(new OptionInvalid({ of: "StoreNote", option: "LeaseStore", detail }))
-  }
   const open = Effect.gen(function* () {
     const { check, token } = yield* LeaderLease
     /** A call that failed may have been done: whoever asks again finds out. */

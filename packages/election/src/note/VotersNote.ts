@@ -5,8 +5,8 @@
  * The rules are in `core/noteVoter.ts` and `core/noteLeader.ts`.
  */
 import { Heartbeats, type NodeId, PeerCall, PeerCalls } from "@coterie/membership"
-import { logSeldom } from "@coterie/membership/logSeldom"
-import { checkLayerOptions } from "@coterie/membership/options"
+import { logSeldom } from "@coterie/membership/internal/logSeldom"
+import { checkLayerOptions } from "@coterie/membership/internal/options"
 import { Deferred, Duration, Effect, Layer, Option, Schema } from "effect"
 
 import { LeaderLease, type LeadershipLost } from "../leadership/LeaderLease.ts"

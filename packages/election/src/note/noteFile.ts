@@ -1,7 +1,7 @@
 /** A voter's copy of the leader's note (a replicated register), in a small file that is replaced atomically. */
 import { readFile } from "node:fs/promises"
 
-import { replaceFile } from "@coterie/membership/replaceFile"
+import { replaceFile } from "@coterie/membership/internal/replaceFile"
 import { Effect, Schema, Semaphore } from "effect"
 
 import { answerLeader, type KeptNote, neverAsked, type NoteAnswer, type NoteQuestion } from "./core/noteVoter.ts"

@@ -1,5 +1,5 @@
 /** Reads the URL of a store in etcd or rqlite. Its messages never show the URL, which may hold a password. */
-import { OptionInvalid } from "@coterie/membership/options"
+import { OptionInvalid } from "@coterie/membership/internal/options"
 import { Array, Redacted } from "effect"
 
 import { readTlsParameters, tlsParameters } from "./tlsParameters.ts"

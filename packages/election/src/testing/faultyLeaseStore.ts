@@ -65,7 +65,7 @@ export const makeFaultyLeaseStore = (store: LeaseStore["Service"]): FaultyLeaseS
       takeOver: (name, claim) => through("takeOver", store.takeOver(name, claim)),
       renew: (name, by) => through("renew", store.renew(name, by)),
       release: (name, by) => through("release", store.release(name, by)),
-      ...(store.notes === undefined ? {} : { notes: faultyNotes(store.notes, through) }),
+      notes: faultyNotes(store.notes, through),
       survivesRestarts: store.survivesRestarts ?? false
     },
     set: (next) => void (fault = next),

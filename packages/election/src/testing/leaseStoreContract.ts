@@ -232,7 +232,6 @@ const naming: ReadonlyArray<ContractCase<LeaseStore>> = [
 const withNotes = <E>(run: (notes: LeaseNotes, store: LeaseStore["Service"], name: string) => Effect.Effect<void, E>) =>
   Effect.gen(function* () {
     const store = yield* LeaseStore
-    if (store.notes === undefined) return yield* notApplicable("the LeaseStore keeps no notes")
     yield* run(store.notes, store, `contract ${yield* Random.nextInt} ${yield* Random.nextInt}`)
   })
 

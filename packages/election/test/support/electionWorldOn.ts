@@ -83,7 +83,7 @@ const contactUntil = (powerCut: Latch.Latch) =>
       }).pipe(
         Context.add(Heartbeats, {
           ...heartbeats,
-          beatNow: Effect.raceFirst(powerCut.await, heartbeats.beatNow ?? Effect.void)
+          beatNow: Effect.raceFirst(powerCut.await, heartbeats.beatNow)
         })
       )
     })

@@ -182,5 +182,3 @@ export const PlacementDecision = Schema.Struct({
 })
 /** One decision: what was seen, what was done, why. */
 export type PlacementDecision = typeof PlacementDecision.Type
-
-

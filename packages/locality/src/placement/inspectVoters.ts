@@ -1,7 +1,7 @@
 /** Inspects a group right before a transfer. */
 import { abilitiesFor, type ConsensusGroups, type EngineReading } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
-import { logSeldom } from "@coterie/membership/logSeldom"
+import { logSeldom } from "@coterie/membership/internal/logSeldom"
 import { Duration, Effect } from "effect"
 
 import type { LocalityOptions } from "../LocalityOptions.ts"

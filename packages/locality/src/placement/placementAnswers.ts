@@ -12,8 +12,8 @@ import {
   type TransferOutcome
 } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
-import { logSeldom } from "@coterie/membership/logSeldom"
-import type { Undated } from "@coterie/membership/Undated"
+import type { Undated } from "@coterie/membership/internal/core/Undated"
+import { logSeldom } from "@coterie/membership/internal/logSeldom"
 import { Duration, Effect, Semaphore } from "effect"
 
 import { RowExchange } from "../latency/exchange/RowExchange.ts"

@@ -4,7 +4,7 @@
  * It does not use `driveCore`, because a caller that requests a pass waits for all the answers that follow from it.
  */
 import { monotonicMillis } from "@coterie/membership"
-import { keepRunning } from "@coterie/membership/keepRunning"
+import { keepRunning } from "@coterie/membership/internal/keepRunning"
 import { DateTime, Duration, Effect, Fiber, Latch, Metric, Random, Semaphore } from "effect"
 
 import { noExchange, RowExchange } from "../latency/exchange/RowExchange.ts"

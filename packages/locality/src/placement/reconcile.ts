@@ -1,7 +1,7 @@
 /** The `LeaderLocality` service: the placement core, the log of its decisions, and queries about them. */
 import { ConsensusGroups, type GroupStatus } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
-import { checkOptions } from "@coterie/membership/options"
+import { checkOptions } from "@coterie/membership/internal/options"
 import { Duration, Effect, Option, Struct } from "effect"
 
 import { type AdjustableOption, LocalityOptions, type LocalityOptionsInput } from "../LocalityOptions.ts"

@@ -6,7 +6,7 @@ import {
   type OptionsInput,
   timeProblem,
   wrongOption
-} from "@coterie/membership/options"
+} from "@coterie/membership/internal/options"
 import { Duration, Effect, Schema } from "effect"
 
 import { unknownOption } from "./checkRead.ts"

@@ -1,6 +1,6 @@
 /** Checks what a program asks of a read or a cache. Plain JavaScript has no compiler to do that. */
 import { type ReadDemand, stalenessMillisOf } from "@coterie/election"
-import { OptionInvalid } from "@coterie/membership/options"
+import { OptionInvalid } from "@coterie/membership/internal/options"
 import { Effect } from "effect"
 
 import { ReadFailed } from "./ReadFailed.ts"

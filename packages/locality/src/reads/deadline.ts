@@ -2,7 +2,7 @@
  * A deadline for reads. `Effect.timeout` forks two fibers and starts a timer each time, which alone would add a
  * twentieth to a local read.
  */
-import { makeAlarm } from "@coterie/membership/alarm"
+import { makeAlarm } from "@coterie/membership/internal/alarm"
 import { Clock, type Context, Duration, Effect, Exit, Fiber } from "effect"
 
 /** Interrupts reads after `timeout`; they then fail with `timedOut`. */

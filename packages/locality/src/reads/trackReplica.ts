@@ -1,7 +1,7 @@
 /** Runs the rounds of `core/closedTime.ts` against an engine, for as long as somebody asks. */
 import { type ConsensusError, leaseTimeReader, type ReadableState } from "@coterie/election"
 import { makeLoopMetrics } from "@coterie/membership"
-import { reportDefect } from "@coterie/membership/keepRunning"
+import { reportDefect } from "@coterie/membership/internal/keepRunning"
 import { Duration, Effect, FiberSet, Latch, Metric, type Scope } from "effect"
 
 import { awaitsObservation, confirm, observe, type Tracker, untracked } from "./core/closedTime.ts"

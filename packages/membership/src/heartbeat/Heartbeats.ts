@@ -65,9 +65,7 @@ export class Heartbeats extends Context.Service<
      * news, such as a leader stepping down.
      */
     readonly beatNow: Effect.Effect<void>
-    /**
-     * Replaces the configured list; `configured` follows. Over SWIM only the voters matter.
-     */
+    /** Replaces the configured list; `configured` follows. Over SWIM only the voters matter. */
     relist(list: {
       readonly peers: ReadonlyArray<{ readonly id: NodeId; readonly address?: string | undefined }>
       readonly voters: ReadonlyArray<NodeId> | undefined
@@ -75,5 +73,4 @@ export class Heartbeats extends Context.Service<
     /** Adds a piggyback until the scope closes. Dies when the name is taken. */
     ride(rider: HeartbeatPiggyback): Effect.Effect<void, never, Scope.Scope>
   }
->()("@coterie/membership/Heartbeats") {}
-
+>()("@coterie/membership/internal/Heartbeats") {}

@@ -1,5 +1,5 @@
 /** Everything that happened, from the three places where the API tells of it, as one list and as lanes over time. */
-import type { ShardsReport } from "@coterie/rebalancer/api/ShardsApi"
+import type { ShardsReport } from "@coterie/rebalancer/internal/ShardsApi"
 
 import type { HistoryReport } from "../../src/features/groups/responses.ts"
 import type { MemberReport } from "../../src/features/members/responses.ts"

@@ -1,5 +1,5 @@
 /** Where a group's leader is, against where it could be. */
-import { neededGain } from "@coterie/locality/core/neededGain"
+import { neededGain } from "@coterie/locality/internal/core/neededGain"
 
 import type { Group, Replica } from "./readings.ts"
 

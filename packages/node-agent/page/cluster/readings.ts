@@ -1,5 +1,5 @@
 /** The answers that several views read, typed by the API's contract. */
-import type { ShardsReport } from "@coterie/rebalancer/api/ShardsApi"
+import type { ShardsReport } from "@coterie/rebalancer/internal/ShardsApi"
 
 import type { decommissionStatus } from "../../src/features/decommission/status.ts"
 import type { OverridesReport } from "../../src/features/drain/responses.ts"

@@ -2,7 +2,7 @@
 import { type FileHandle, realpath } from "node:fs/promises"
 import { dirname } from "node:path"
 
-import { syncFolder } from "@coterie/membership/replaceFile"
+import { syncFolder } from "@coterie/membership/internal/replaceFile"
 
 import { codeOf } from "../runtime/engines/attempt.ts"
 

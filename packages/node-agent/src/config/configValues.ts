@@ -3,8 +3,8 @@
  *
  * Every message completes the sentence "<path>: expected ...", and names an example of what would be right.
  */
-import { formatHostPort, parseHostPort } from "@coterie/membership/hostPort"
-import { readTime } from "@coterie/membership/options"
+import { formatHostPort, parseHostPort } from "@coterie/membership/internal/hostPort"
+import { readTime } from "@coterie/membership/internal/options"
 import { Duration, Effect, Option, Redacted, Schema, type SchemaAST, SchemaGetter } from "effect"
 
 /** Text of a given form; `expected` completes "expected ...". */

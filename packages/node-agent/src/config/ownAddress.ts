@@ -1,7 +1,7 @@
 /** Where peers reach this node, as far as the configuration says. */
 import { isIP } from "node:net"
 
-import { parseHostPort } from "@coterie/membership/hostPort"
+import { parseHostPort } from "@coterie/membership/internal/hostPort"
 
 import type { RuntimeConfig } from "./runtimeConfig.ts"
 

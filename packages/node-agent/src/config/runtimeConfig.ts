@@ -1,7 +1,7 @@
 /** The keys that every agent has, whatever its features. */
 import { hostname } from "node:os"
 
-import { labelsMax, votersMax } from "@coterie/membership/core/clusterLimits"
+import { labelsMax, votersMax } from "@coterie/membership/internal/core/clusterLimits"
 import { Duration, Effect, Schema } from "effect"
 
 import {

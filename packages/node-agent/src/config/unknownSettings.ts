@@ -33,7 +33,10 @@ const removed: ReadonlyMap<string, string> = new Map([
   ["api.allowremotedrain", "is now called api.allowRemoteChanges"],
   ["election.strategy=leased", "is now called voters"],
   ["election.strategy=lease", "is now called store"],
-  ["election.strategy=quorum", "was removed, because it could elect two leaders; switch all agents to voters while they run 1.8"]
+  [
+    "election.strategy=quorum",
+    "was removed, because it could elect two leaders; switch all agents to voters while they run 1.8"
+  ]
 ])
 
 /** The remedy for an unknown key, or for an unknown value of a key. Undefined unless Coterie has or had that setting. */

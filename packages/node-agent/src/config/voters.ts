@@ -1,5 +1,5 @@
 /** Who votes in the election among the agents. */
-import { meshPeersMax } from "@coterie/membership/core/clusterLimits"
+import { meshPeersMax } from "@coterie/membership/internal/core/clusterLimits"
 
 import type { RuntimeConfig } from "./runtimeConfig.ts"
 

@@ -103,7 +103,7 @@ const make = Effect.fnUntraced(function* (options: EmbeddedGroupOptions) {
   const { answerTimeout: timeout } = options
   const calls = yield* PeerCalls
   const election = yield* Election
-  const { beatNow = Effect.never, configured: voters } = yield* Heartbeats
+  const { beatNow, configured: voters } = yield* Heartbeats
   const { held, lead } = yield* makeReplica(timeout)
   const writeCall = PeerCall.make({
     name: "group.write",

@@ -6,8 +6,8 @@ import { once } from "node:events"
 import { createServer, type IncomingMessage, request, type ServerResponse } from "node:http"
 import { pipeline } from "node:stream"
 
-import { isLoopback } from "@coterie/membership/hostPort"
-import { pagePaths } from "@coterie/rebalancer/servePage"
+import { isLoopback } from "@coterie/membership/internal/hostPort"
+import { pagePaths } from "@coterie/rebalancer/internal/servePage"
 import { Effect, FiberSet } from "effect"
 
 import { ownPageOf } from "../api/guard/readCaller.ts"

@@ -2,7 +2,7 @@
 import { connect, isIP } from "node:net"
 import { connect as connectSecurely, type ConnectionOptions } from "node:tls"
 
-import { lookup } from "@coterie/membership/sharedLookup"
+import { lookup } from "@coterie/membership/internal/sharedLookup"
 import { type Duration, Effect, Redacted } from "effect"
 
 import { readTls } from "../runtime/engines/credentials.ts"

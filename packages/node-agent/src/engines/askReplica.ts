@@ -5,7 +5,7 @@ import { request as requestHttps } from "node:https"
 import { pipeline } from "node:stream"
 import { text } from "node:stream/consumers"
 
-import { lookup } from "@coterie/membership/sharedLookup"
+import { lookup } from "@coterie/membership/internal/sharedLookup"
 import { Effect, Redacted } from "effect"
 
 import { codeOf, messageOf } from "../runtime/engines/attempt.ts"

@@ -27,7 +27,7 @@ export const textOf = (name: string): string => Buffer.from(getRawAsset(name)).t
 /** The URL of an embedded module. No other is found, so a `node_modules` on the host or in NODE_PATH has no effect. */
 const resolveModule = (specifier: string, parentUrl = folderUrl): string => {
   // A new thread has no hooks, so its URL carries its source.
-  if (specifier === "@coterie/rebalancer/plannerWorker")
+  if (specifier === "@coterie/rebalancer/internal/plannerWorker")
     return `data:text/javascript,${encodeURIComponent(textOf("plannerWorker.js"))}`
   const url = new URL(specifier, parentUrl)
   if (nameAt(url) !== undefined) return url.href

@@ -13,7 +13,7 @@ const checkInterval = "10 seconds"
 /** Waits until a loop has died, or has failed `/health/live` for a minute, and says so in a clause. */
 export const awaitBreakdown = (health: Health["Service"]): Effect.Effect<string> =>
   Effect.raceFirst(
-    Effect.map(health.deadLoop ?? Effect.never, (cause) => `a loop died: ${String(Cause.squash(cause))}`),
+    Effect.map(health.deadLoop, (cause) => `a loop died: ${String(Cause.squash(cause))}`),
     Effect.map(awaitStall(health), (names) => `no progress for a minute in ${names.join(", ")}`)
   )
 

@@ -65,11 +65,11 @@ export const withholdLeadership = Effect.fnUntraced(function* (election: Electio
     if (!(yield* election.isLeader)) yield* standAside(true)
   })
   const began = Latch.makeUnsafe()
-  yield* health.onDrain?.({ begin: Effect.asVoid(began.open), cancel: Effect.void }) ?? Effect.void
+  yield* health.onDrain({ begin: Effect.asVoid(began.open), cancel: Effect.void })
   const sleepWhileServing = Effect.gen(function* () {
     yield* began.close
     const isServing = (yield* health.drainState)._tag === "Serving"
-    if (isServing && !isAside && health.onDrain !== undefined) yield* began.await
+    if (isServing && !isAside) yield* began.await
   })
   yield* Effect.repeat(Effect.andThen(poll, sleepWhileServing), Schedule.spaced(interval))
 })
@@ -82,6 +82,6 @@ export const withholdLeadership = Effect.fnUntraced(function* (election: Electio
 export const drain = Effect.gen(function* () {
   const health = yield* Health
   yield* health.drain
-  yield* health.finishDrain ?? Effect.void
+  yield* health.finishDrain
   yield* Effect.logInfo("drain done", { event: "drain.done" })
 })

@@ -66,7 +66,7 @@ const run = Effect.fnUntraced(function* (
   const close = Effect.andThen(health.stop, Scope.close(scope, Exit.void))
   const cause = Effect.raceFirst(
     Effect.map(stopAsked, (signal) => ({ signal })),
-    Effect.map(health.stopRequested ?? Effect.never, (reason) => ({ reason }))
+    Effect.map(health.stopRequested, (reason) => ({ reason }))
   )
   const end = yield* Effect.raceFirst(
     Effect.map(cause, Result.succeed),

@@ -3,7 +3,7 @@ import { constants, existsSync } from "node:fs"
 import { access } from "node:fs/promises"
 import { resolve } from "node:path"
 
-import { makeFolder } from "@coterie/membership/replaceFile"
+import { makeFolder } from "@coterie/membership/internal/replaceFile"
 import { Config, Effect, Layer } from "effect"
 import { UserDirectories } from "effect/persistence"
 

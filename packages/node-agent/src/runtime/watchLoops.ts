@@ -22,7 +22,7 @@ export const watchLoops = <A, E, R>(layer: Layer.Layer<A, E, R>): Layer.Layer<A,
           ? Effect.void
           : Effect.ensuring(
               Effect.logError("a loop of the agent died", { event: "loop.died" }, exit.cause),
-              health.noteDeadLoop?.(exit.cause) ?? Effect.void
+              health.noteDeadLoop(exit.cause)
             )
       for (const loop of takeLoops()) yield* Effect.forkScoped(Effect.flatMap(Fiber.await(loop), report))
       return services

@@ -3,10 +3,10 @@ import { Effect, Schedule, Stream } from "effect"
 import { FetchHttpClient, HttpClient, HttpClientRequest } from "effect/http"
 import { HttpApiClient } from "effect/http-api"
 
-import { AgentServices } from "../builtInAgent.ts"
 import { AgentApi } from "../../src/AgentApi.ts"
 import type { MembersReport } from "../../src/features/members/responses.ts"
 import { version } from "../../src/version.ts"
+import { AgentServices } from "../builtInAgent.ts"
 import { withAgent } from "./withAgent.ts"
 
 const probes = [

@@ -3,13 +3,13 @@ import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, References } from "effect"
 import { HttpServerRequest, HttpServerResponse } from "effect/http"
 
-import { AgentServices } from "../builtInAgent.ts"
 import { Caller } from "../../src/api/Caller.ts"
 import { forwardTo } from "../../src/api/forward.ts"
 import { newSwimKey } from "../../src/config/sections/swimKey.ts"
 import { Health } from "../../src/Health.ts"
 import { PeerNetwork } from "../../src/runtime/cluster/PeerNetwork.ts"
 import type { CurrentConfig } from "../../src/runtime/CurrentConfig.ts"
+import { AgentServices } from "../builtInAgent.ts"
 import { eventually, makeSwimFleet } from "../swimFleet.ts"
 
 /** Two agents that know each other. */

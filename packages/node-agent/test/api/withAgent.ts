@@ -3,9 +3,9 @@ import { InMemoryGroups } from "@coterie/election"
 import { withoutStalls } from "@coterie/tools-engines"
 import { Effect, Layer, Logger, References, Schedule } from "effect"
 
-import { AgentServices, builtInAgent } from "../builtInAgent.ts"
-import { configFrom } from "../AgentConfig.ts"
 import { ApiServer } from "../../src/api/ApiServer.ts"
+import { configFrom } from "../AgentConfig.ts"
+import { AgentServices, builtInAgent } from "../builtInAgent.ts"
 import { temporaryFolder } from "../temporaryFolder.ts"
 
 /** An engine whose local node leads one of two groups. */

@@ -7,13 +7,13 @@ import { Console, Context, Effect, Exit, Layer, Metric, Random, References, Scop
 import { CliConfig, Command } from "effect/cli"
 import { TestClock } from "effect/testing"
 
-import { type AgentParts, AgentServices, builtInAgent } from "../builtInAgent.ts"
-import { configFrom } from "../AgentConfig.ts"
 import { ApiServer } from "../../src/api/ApiServer.ts"
 import { builtIns } from "../../src/cli/options.ts"
 import { StopSignal } from "../../src/cli/StopSignal.ts"
 import type { Runtime } from "../../src/Feature.ts"
 import { coterie } from "../../src/main.ts"
+import { configFrom } from "../AgentConfig.ts"
+import { type AgentParts, AgentServices, builtInAgent } from "../builtInAgent.ts"
 
 type Groups = ConsensusGroups["Service"]
 type Config = Parameters<typeof configFrom>[0]

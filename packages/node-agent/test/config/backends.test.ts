@@ -2,10 +2,10 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, FileSystem, Redacted } from "effect"
 
-import { AgentConfig, loadConfig } from "../AgentConfig.ts"
 import { describeConfig } from "../../src/config/describeConfig.ts"
 import { valkeyEngine } from "../../src/engines/valkey/config.ts"
 import { valkeyOptions } from "../../src/features/slots/balance/valkeyOptions.ts"
+import { AgentConfig, loadConfig } from "../AgentConfig.ts"
 import { load, problemsOf } from "./problems.ts"
 
 const etcd = "name: meta, kind: etcd, url: http://127.0.0.1:2379"

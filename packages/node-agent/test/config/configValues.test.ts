@@ -1,4 +1,4 @@
-import { formatHostPort } from "@coterie/membership/hostPort"
+import { formatHostPort } from "@coterie/membership/internal/hostPort"
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Result, Schema } from "effect"
 import { assert as check, integer, property } from "fast-check"

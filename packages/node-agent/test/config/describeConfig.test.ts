@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
-import { AgentConfig } from "../AgentConfig.ts"
 import { describeConfig } from "../../src/config/describeConfig.ts"
+import { AgentConfig } from "../AgentConfig.ts"
 import { load } from "./problems.ts"
 
 const text = `cluster: prod

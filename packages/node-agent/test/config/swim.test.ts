@@ -2,10 +2,10 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, FileSystem, Redacted } from "effect"
 
-import { AgentConfig, loadConfig } from "../AgentConfig.ts"
 import { secretFileNotices } from "../../src/config/checks/secretFileNotices.ts"
 import { describeConfig } from "../../src/config/describeConfig.ts"
 import { newSwimKey } from "../../src/config/sections/swimKey.ts"
+import { AgentConfig, loadConfig } from "../AgentConfig.ts"
 import { load, problemsOf } from "./problems.ts"
 
 const urls = (count: number): string =>

@@ -17,7 +17,7 @@ const root = fileURLToPath(new URL("../..", import.meta.url))
 
 const programs = {
   coterie: "src/bin.ts",
-  "program/plannerWorker": "@coterie/rebalancer/plannerWorker",
+  "program/plannerWorker": "@coterie/rebalancer/internal/plannerWorker",
   ...Object.fromEntries(
     globSync(["../*/test/support/*.program.ts", "../../examples/*.ts"], { cwd: root }).map((file) => [
       basename(file, ".ts").replace(".program", ""),

@@ -90,32 +90,26 @@ const rankOf = ({ kind }: ApiEntry) => ["error", "schema", "type"].indexOf(kind)
 const code = (text: string) => `\`${text}\``
 
 /** Unaligned, so that one longer summary changes one line. */
-const entryTable = (entries: ReadonlyArray<ApiEntry>, last: string, textOf: (entry: ApiEntry) => string) =>
+const entryTable = (entries: ReadonlyArray<ApiEntry>) =>
   table(
-    ["name", "kind", "import from", last],
+    ["name", "kind", "import from", "summary"],
     entries.map((entry) => [
       `[${code(entry.name)}](../../packages/${entry.file})`,
       entry.kind,
       entry.paths.map(code).join(", "),
-      textOf(entry)
+      entry.summary
     ])
   ).replace(/ {2,}|-{4,}/g, (run) => (run.startsWith(" ") ? " " : "---"))
 
 it.each(folders)("the API reference of %s says what the doc comments say", async (folder) => {
-  const { current = [], deprecated = [] } = Object.groupBy(apiEntries(folder), ({ deprecation }) =>
-    deprecation === undefined ? "current" : "deprecated"
-  )
-  const byConcept = Map.groupBy(current, (entry) => conceptOf(folder, entry))
+  const byConcept = Map.groupBy(apiEntries(folder), (entry) => conceptOf(folder, entry))
   const sections = Object.keys(concepts[folder]).flatMap((title) => {
     // Users look for a function or a service first, and meet its types from there.
     const entries = byConcept.get(title)?.toSorted((a, b) => rankOf(a) - rankOf(b))
-    return entries === undefined ? [] : [`## ${title}`, entryTable(entries, "summary", ({ summary }) => summary)]
+    return entries === undefined ? [] : [`## ${title}`, entryTable(entries)]
   })
-  const last = ["## Deprecated", entryTable(deprecated, "instead", ({ deprecation }) => deprecation)]
   const page = pageOf(folder)
-  await expect(
-    withGeneratedPart(page, deprecated.length === 0 ? sections : [...sections, ...last])
-  ).toMatchFileSnapshot(page)
+  await expect(withGeneratedPart(page, sections)).toMatchFileSnapshot(page)
 })
 
 it.each(folders)(

@@ -14,8 +14,6 @@ export interface ApiEntry {
   readonly paths: ReadonlyArray<string>
   readonly kind: string
   readonly summary: string
-  /** What follows `@deprecated`. */
-  readonly deprecation: string | undefined
   /** The file that declares it, below `packages/`. */
   readonly file: string
 }
@@ -77,22 +75,19 @@ const entryOf = ({ declarations, isTypeOnly, name, notes }: Exported, path: stri
       main.name === name
         ? summary
         : (notes.map(summaryOf).find(Boolean) ?? `Another name of \`${main.name}\`. ${summary}`),
-    deprecation: [...notes, main.comment].map((text) => /@deprecated (.*?)(?: @alias)?$/.exec(text)?.[1]).find(Boolean),
     file: main.source.url.href.slice(packages.href.length)
   }
 }
 
 /** The exports of the paths that are meant for users, by name. A name that several paths export has one entry. */
 export const apiEntries = (folder: string): ReadonlyArray<ApiEntry> => {
-  const { exports, internalExports = [], name: packageName } = manifestOf(folder)
+  const { exports, name: packageName } = manifestOf(folder)
   const entries = Object.entries(exports)
-    .filter(([path]) => !/\*|\.json$/.test(path) && !internalExports.includes(path))
+    .filter(([path]) => !/\*|\.json$|\/internal\//.test(path))
     .flatMap(([path, target]) =>
       exportsOf(`${folder}/${target["@coterie/source"]}`).map((one) => entryOf(one, packageName + path.slice(1)))
     )
-  return Array.from(
-    Map.groupBy(entries, ({ deprecation, file, kind, name }) => `${name} ${kind} ${file} ${deprecation}`).values()
-  )
+  return Array.from(Map.groupBy(entries, ({ file, kind, name }) => `${name} ${kind} ${file}`).values())
     .map((same) => Object.assign(same[0], { paths: same.flatMap(({ paths }) => paths) }))
     .toSorted((a, b) => a.name.localeCompare(b.name, "en"))
 }

@@ -2,11 +2,11 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, References, Schedule, Scope } from "effect"
 
-import { AgentServices, builtInAgent } from "../builtInAgent.ts"
-import { configFrom } from "../AgentConfig.ts"
 import { Health } from "../../src/Health.ts"
 import { isDraining } from "../../src/runtime/cluster/memberLabels.ts"
 import { drain } from "../../src/runtime/drain.ts"
+import { configFrom } from "../AgentConfig.ts"
+import { AgentServices, builtInAgent } from "../builtInAgent.ts"
 import { freePorts } from "../e2e/AgentProcess.ts"
 import { temporaryFolder } from "../temporaryFolder.ts"
 

@@ -4,9 +4,9 @@ import { join } from "node:path"
 import { assert, describe, it } from "@effect/vitest"
 import { ConfigProvider, Effect, Layer, References } from "effect"
 
+import { earlierState, openStateFolder } from "../../src/runtime/stateFolder.ts"
 import { configFrom } from "../AgentConfig.ts"
 import { builtInAgent } from "../builtInAgent.ts"
-import { earlierState, openStateFolder } from "../../src/runtime/stateFolder.ts"
 import { temporaryFolder } from "../temporaryFolder.ts"
 
 /** Opens the state folder of a node in this environment. */

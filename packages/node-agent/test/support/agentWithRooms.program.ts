@@ -15,12 +15,14 @@ const rooms = Effect.gen(function* () {
   const { election } = yield* AgentElection
   const shards = Number(process.env["ROOMS"] ?? 0)
   if (election === undefined || shards === 0) return Layer.empty
-  return ShardKind.make({ name: "rooms", shards }).layer({
-    interval: "500 millis",
-    standbys: 1,
-    state: { open: () => Effect.void, catchUp: () => Effect.succeed(0) },
-    run: () => Effect.void
-  }).pipe(Layer.provide([Layer.succeed(Election, election), Layer.succeed(PeerCalls, (yield* Reachability).calls)]))
+  return ShardKind.make({ name: "rooms", shards })
+    .layer({
+      interval: "500 millis",
+      standbys: 1,
+      state: { open: () => Effect.void, catchUp: () => Effect.succeed(0) },
+      run: () => Effect.void
+    })
+    .pipe(Layer.provide([Layer.succeed(Election, election), Layer.succeed(PeerCalls, (yield* Reachability).calls)]))
 })
 
 const jobs = Workloads.use((workloads) =>

@@ -3,11 +3,11 @@ import { readFile } from "node:fs/promises"
 
 import { Console, Effect, Layer, Logger, type Scope } from "effect"
 
-import { configFrom } from "../AgentConfig.ts"
 import { AgentFailed } from "../../src/AgentFailed.ts"
 import { endProcess, isAlive } from "../../src/features/processHost/processes.ts"
 import { tryTo } from "../../src/runtime/replicaFailure.ts"
 import { checkingOwner } from "../../src/runtime/stateFolder.ts"
+import { configFrom } from "../AgentConfig.ts"
 
 const stateFolder = process.argv[2]
 const file = process.argv[3]

@@ -1,5 +1,5 @@
 /** `coterie dev` in a real browser: five agents, real writes and real shards. */
-import type { ShardsReport } from "@coterie/rebalancer/api/ShardsApi"
+import type { ShardsReport } from "@coterie/rebalancer/internal/ShardsApi"
 import { assert, describe, it } from "@effect/vitest"
 import type { Page } from "playwright-core"
 

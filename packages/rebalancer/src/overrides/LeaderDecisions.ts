@@ -7,8 +7,8 @@
  */
 import { askLeader, Election, type NoLeader } from "@coterie/election"
 import { monotonicMillis, PeerCall, PeerCalls, VersionedDocument } from "@coterie/membership"
-import { keepRunning } from "@coterie/membership/keepRunning"
-import { OptionInvalid } from "@coterie/membership/options"
+import { keepRunning } from "@coterie/membership/internal/keepRunning"
+import { OptionInvalid } from "@coterie/membership/internal/options"
 import { Clock, Duration, Effect, Layer, Random, Schedule, Schema, Stream, Struct, SubscriptionRef } from "effect"
 
 import { nothingDecided } from "./core/decided.ts"

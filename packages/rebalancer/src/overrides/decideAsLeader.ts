@@ -4,7 +4,7 @@
  */
 import { type Election, LeaderNote, type OpenNote } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
-import { keepRunning } from "@coterie/membership/keepRunning"
+import { keepRunning } from "@coterie/membership/internal/keepRunning"
 import { Clock, Effect, Fiber, Schema, Stream } from "effect"
 
 import { decide } from "./core/decided.ts"

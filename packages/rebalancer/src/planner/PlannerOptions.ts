@@ -1,5 +1,5 @@
 /** One schema holds the planner's options, with their defaults and ranges. */
-import { withDefault, wrongOption } from "@coterie/membership/options"
+import { withDefault, wrongOption } from "@coterie/membership/internal/options"
 import { Schema } from "effect"
 
 import { defaultSettings } from "./core/model/settings.ts"

@@ -66,5 +66,5 @@ const ask = (thread: Worker, request: Request): Effect.Effect<Round, PlannerThre
 /** The worker's file: beside this one in the sources and in `dist`, in the installed package when this one was bundled. */
 const workerFile = (): URL => {
   const beside = new URL(`./plannerWorker${import.meta.url.endsWith(".ts") ? ".ts" : ".js"}`, import.meta.url)
-  return existsSync(beside) ? beside : new URL(import.meta.resolve("@coterie/rebalancer/plannerWorker"))
+  return existsSync(beside) ? beside : new URL(import.meta.resolve("@coterie/rebalancer/internal/plannerWorker"))
 }

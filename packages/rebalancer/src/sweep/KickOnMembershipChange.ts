@@ -1,6 +1,6 @@
 /** What the rebalancer does when the membership changes. */
 import { type Member, Membership } from "@coterie/membership"
-import { keepRunning } from "@coterie/membership/keepRunning"
+import { keepRunning } from "@coterie/membership/internal/keepRunning"
 import { Effect, Layer, Stream } from "effect"
 
 import { Rebalancer } from "../Rebalancer.ts"

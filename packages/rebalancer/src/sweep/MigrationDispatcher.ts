@@ -2,7 +2,6 @@
 import { NodeId } from "@coterie/membership"
 import { Context, type Effect, Schema } from "effect"
 
-
 /** A decision to move the leader of a shard's group to another node. */
 export const PlannedMove = Schema.Struct({
   shard: Schema.Natural,
@@ -68,5 +67,4 @@ export class MigrationDispatcher extends Context.Service<
      */
     dropReplica?(change: ReplicaChange): Effect.Effect<void, Error>
   }
->()("@coterie/rebalancer/MigrationDispatcher") {
-}
+>()("@coterie/rebalancer/MigrationDispatcher") {}

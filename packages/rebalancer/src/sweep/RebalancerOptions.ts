@@ -1,5 +1,5 @@
 /** The options of the rebalancer: one schema holds the defaults and the ranges. */
-import { Time, withDefault } from "@coterie/membership/options"
+import { Time, withDefault } from "@coterie/membership/internal/options"
 import { Duration, Schema } from "effect"
 
 const between = (minimum: number, maximum: number) => Schema.Finite.check(Schema.isBetween({ minimum, maximum }))

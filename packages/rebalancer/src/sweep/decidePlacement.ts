@@ -1,6 +1,6 @@
 /** Decides one sweep over a `Placement`: check the gate, read who owns what, plan. It changes nothing in the cluster. */
 import { fewOf } from "@coterie/election/rules"
-import { logSeldom } from "@coterie/membership/logSeldom"
+import { logSeldom } from "@coterie/membership/internal/logSeldom"
 import { Effect } from "effect"
 
 import type { Planner } from "../Planner.ts"

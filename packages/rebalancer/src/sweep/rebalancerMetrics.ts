@@ -8,12 +8,7 @@ import type { PlannedMove, ReplicaChange } from "./MigrationDispatcher.ts"
 import type { SkipReason } from "./SweepDecision.ts"
 
 /** Errors that the loop counts; a sweep held back by a busy node counts as one. */
-export type RebalancerErrorKind =
-  | "backpressure"
-  | "defect"
-  | "dispatch"
-  | "metrics_snapshot"
-  | "planner"
+export type RebalancerErrorKind = "backpressure" | "defect" | "dispatch" | "metrics_snapshot" | "planner"
 
 export const loopMetrics: LoopMetrics<RebalancerErrorKind> = makeLoopMetrics("rebalancer_loop")
 

@@ -1,7 +1,7 @@
 /** Turns the membership's view into the nodes of a snapshot, so that a restart moves no shard. */
 import { Election } from "@coterie/election"
 import { Membership, monotonicMillis, type NodeId } from "@coterie/membership"
-import { checkLayerOptions, duration, type TimeInput } from "@coterie/membership/options"
+import { checkLayerOptions, duration, type TimeInput } from "@coterie/membership/internal/options"
 import { Duration, Effect, Schema, Stream } from "effect"
 
 import type { SnapshotNode } from "../planner/core/model/snapshot.ts"

@@ -1,5 +1,5 @@
 /** The steps of a sweep: check the election gate, plan, and report a failure. */
-import { logSeldom } from "@coterie/membership/logSeldom"
+import { logSeldom } from "@coterie/membership/internal/logSeldom"
 import { Effect } from "effect"
 
 import { Planner } from "../Planner.ts"

@@ -8,10 +8,16 @@ import { makeLocalShards } from "../../src/shards/node/localShards.ts"
 
 export class BareShards extends Context.Service<BareShards, ShardsService>()("test/BareShards") {
   static readonly layer = (options: Parameters<typeof makeClusterShards<unknown, never, never>>[0]) =>
-    Layer.effect(BareShards, Effect.map(makeClusterShards(options), ({ shards }) => shards))
+    Layer.effect(
+      BareShards,
+      Effect.map(makeClusterShards(options), ({ shards }) => shards)
+    )
 
   static readonly layerLocal = (options: Parameters<typeof makeLocalShards<unknown, never, never>>[0]) =>
-    Layer.effect(BareShards, Effect.map(makeLocalShards(options), ({ shards }) => shards))
+    Layer.effect(
+      BareShards,
+      Effect.map(makeLocalShards(options), ({ shards }) => shards)
+    )
 }
 
 /** The methods of a kind, over `BareShards`. */

@@ -2,9 +2,9 @@
 import { broken, type ContractCase, expect } from "@coterie/membership/testing"
 import { Context, Deferred, Duration, Effect, Exit, Fiber, Option, Scope, Stream } from "effect"
 
-import type { ShardsService } from "../../src/shards/model/ShardsService.ts"
 import { shardOfKey } from "../../src/shards/core/shardOfKey.ts"
 import { ShardLease } from "../../src/shards/model/ShardLease.ts"
+import type { ShardsService } from "../../src/shards/model/ShardsService.ts"
 
 /** Where the contract starts a process that runs 8 shards. Nobody else runs any there. */
 export class ShardsWorld extends Context.Service<

@@ -13,28 +13,29 @@ describe("layerRecordingDispatcher", () => {
   for (const { name, run } of migrationDispatcherContract) it.effect(name, () => Effect.provide(run, layer))
 })
 
+/** The cases that fail with the dispatcher that `make` builds over the owners of the shards. */
+const failures = (make) => {
+  const owners = []
+  return Effect.filter(
+    makeDispatcherContract((shard) => Effect.sync(() => [owners[shard]])),
+    ({ run }) => {
+      owners.splice(0, 2, "1", "2")
+      return Effect.isFailure(Effect.provideService(run, MigrationDispatcher, make(owners)))
+    }
+  )
+}
+
+const moveTo = (owners, { shard, target }) => Effect.sync(() => void (owners[shard] = target))
+
+const careful = (owners) => ({
+  dispatch: (move) =>
+    owners[move.shard] === move.source
+      ? moveTo(owners, move)
+      : Effect.fail(new DispatchFailed({ move, detail: "the shard is elsewhere" }))
+})
+
 describe("the contract that reads the cluster", () => {
-  /** The cases that fail with the dispatcher that `make` builds over the owners of the shards. */
-  const failures = (make) => {
-    const owners = []
-    return Effect.filter(
-      makeDispatcherContract((shard) => Effect.sync(() => [owners[shard]])),
-      ({ run }) => {
-        owners.splice(0, 2, "1", "2")
-        return Effect.isFailure(Effect.provideService(run, MigrationDispatcher, make(owners)))
-      }
-    )
-  }
-
-  const moveTo = (owners, { shard, target }) => Effect.sync(() => void (owners[shard] = target))
-
   it.effect("passes a dispatcher that moves a shard only from its owner", () => {
-    const careful = (owners) => ({
-      dispatch: (move) =>
-        owners[move.shard] === move.source
-          ? moveTo(owners, move)
-          : Effect.fail(new DispatchFailed({ move, detail: "the shard is elsewhere" }))
-    })
     return Effect.map(failures(careful), (failed) => assert.isEmpty(failed))
   })
 

@@ -171,7 +171,13 @@ const limited = Effect.fnUntraced(function* (
 describe("the options of a sweep over a placement", () => {
   for (const [name, options, world, did, said] of [
     ["relieve a node whose shards use all its CPU when they are left out", {}, {}, 39, /^$/],
-    ["wait for a node whose own CPU is above 80 % when they are left out", {}, { a: { cpu: 0.81 } }, "backpressure", /^$/],
+    [
+      "wait for a node whose own CPU is above 80 % when they are left out",
+      {},
+      { a: { cpu: 0.81 } },
+      "backpressure",
+      /^$/
+    ],
     ["limit the moves of a sweep", { maxMovesTotal: 3 }, {}, 3, /^$/],
     ["limit the moves of a shard", { maxMovesPerGroup: 0 }, {}, "nothingToMove", /^$/],
     ["hold the moves back while a node is busy", { backpressureCpu: 0.8 }, {}, "backpressure", /^$/],

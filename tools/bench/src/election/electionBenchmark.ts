@@ -3,7 +3,7 @@ import {
   startLeasedQuorum,
   stepLeasedQuorum
 } from "@coterie/election/-/src/strategies/leasedQuorum/core/leasedQuorum.ts"
-import { configOf } from "@coterie/election/core/leasedQuorumState"
+import { configOf } from "@coterie/election/internal/core/leasedQuorumState"
 
 import { type BenchmarkRow, time } from "../harness/stopwatch.ts"
 

@@ -1,8 +1,8 @@
 /** Where leadership ends up under each policy, with and without noise, and how long a decision takes. */
 import { quorumLatency } from "@coterie/locality/-/src/placement/core/policy/quorumLatency.ts"
 import { unguarded } from "@coterie/locality/-/src/placement/core/transfer/transferGuards.ts"
-import { emptyMatrix, type LatencyMatrix, recordRound } from "@coterie/locality/core/latencyMatrix"
-import { distancesBetween } from "@coterie/locality/core/quorumDistances"
+import { emptyMatrix, type LatencyMatrix, recordRound } from "@coterie/locality/internal/core/latencyMatrix"
+import { distancesBetween } from "@coterie/locality/internal/core/quorumDistances"
 
 import { type BenchmarkRow, time } from "../harness/stopwatch.ts"
 import { limits, viewOf } from "./localityGroup.ts"

@@ -3,7 +3,7 @@
  * costs there.
  */
 import { measuredDistance } from "@coterie/locality/-/src/placement/core/policy/QuorumView.ts"
-import { commitCost } from "@coterie/locality/core/quorumCost"
+import { commitCost } from "@coterie/locality/internal/core/quorumCost"
 import { percentile } from "@coterie/tools-trials/harness/latencies"
 import { seededRandom } from "@coterie/tools-wan/hub/seededRandom"
 

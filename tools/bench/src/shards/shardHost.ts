@@ -1,6 +1,6 @@
 /** A process of Coterie's shards; it says which ones run in it. See `HostSettings`. */
 import { Election } from "@coterie/election"
-import { electionAmong } from "@coterie/election/lead/electionAmong"
+import { electionAmong } from "@coterie/election/internal/electionAmong"
 import { ShardKind } from "@coterie/rebalancer"
 import { NodeRuntime } from "@effect/platform-node"
 import { Effect, Layer, Stream } from "effect"
@@ -29,22 +29,24 @@ const cluster = electionAmong({
   stateFile
 })
 
-ShardKind.make({ name: "bench", shards }).layer({
-  run: (shard) =>
-    Effect.acquireRelease(
-      Effect.andThen(
-        Effect.sync(() => running.add(shard)),
-        tell
-      ),
-      () =>
+ShardKind.make({ name: "bench", shards })
+  .layer({
+    run: (shard) =>
+      Effect.acquireRelease(
         Effect.andThen(
-          Effect.sync(() => running.delete(shard)),
+          Effect.sync(() => running.add(shard)),
           tell
-        )
-    )
-}).pipe(
-  Layer.merge(Layer.effectDiscard(Effect.forkScoped(watchLeader))),
-  Layer.provide(cluster),
-  Layer.launch,
-  NodeRuntime.runMain
-)
+        ),
+        () =>
+          Effect.andThen(
+            Effect.sync(() => running.delete(shard)),
+            tell
+          )
+      )
+  })
+  .pipe(
+    Layer.merge(Layer.effectDiscard(Effect.forkScoped(watchLeader))),
+    Layer.provide(cluster),
+    Layer.launch,
+    NodeRuntime.runMain
+  )

@@ -11,7 +11,7 @@ import {
   type LeasedQuorumEvent,
   type LeasedQuorumState,
   type LeasedQuorumTiming
-} from "@coterie/election/core/leasedQuorumState"
+} from "@coterie/election/internal/core/leasedQuorumState"
 
 import type { NodeContext } from "../World.ts"
 import type { Contender } from "./Contender.ts"

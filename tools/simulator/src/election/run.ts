@@ -1,6 +1,6 @@
 /** Runs one scenario with one strategy and one seed. */
 import type { ContenderTiming } from "@coterie/election/-/src/strategies/lease/core/leaseContenderState.ts"
-import type { LeasedQuorumTiming } from "@coterie/election/core/leasedQuorumState"
+import type { LeasedQuorumTiming } from "@coterie/election/internal/core/leasedQuorumState"
 
 import { calm } from "../faults.ts"
 import { World } from "../World.ts"

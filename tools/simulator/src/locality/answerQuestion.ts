@@ -1,6 +1,6 @@
 /** What an agent's engine and probes answer to its core, in a simulation. */
 import type { PlacementEvent, PlacementQuestion } from "@coterie/locality/-/src/placement/core/placementState.ts"
-import type { Undated } from "@coterie/membership/Undated"
+import type { Undated } from "@coterie/membership/internal/core/Undated"
 
 import type { EngineGroup } from "./EngineGroup.ts"
 

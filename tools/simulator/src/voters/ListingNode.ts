@@ -10,8 +10,8 @@ import {
   type NoteQuestion
 } from "@coterie/election/-/src/note/core/noteVoter.ts"
 import type { LeaseMessage } from "@coterie/election/-/src/strategies/leasedQuorum/core/leaseMessages.ts"
-import { configOf } from "@coterie/election/core/leasedQuorumState"
-import { holdsVote, nextVoters, type VoterList, type VoterReport } from "@coterie/election/core/voterList"
+import { configOf } from "@coterie/election/internal/core/leasedQuorumState"
+import { holdsVote, nextVoters, type VoterList, type VoterReport } from "@coterie/election/internal/core/voterList"
 
 import type { Contender } from "../election/Contender.ts"
 import { LeasedContender } from "../election/leasedContender.ts"

@@ -3,7 +3,7 @@
  * never happen.
  */
 import type { KeptNote } from "@coterie/election/-/src/note/core/noteVoter.ts"
-import type { VoterChanges, VoterList } from "@coterie/election/core/voterList"
+import type { VoterChanges, VoterList } from "@coterie/election/internal/core/voterList"
 
 import { NoteHistory } from "../decisions/NoteHistory.ts"
 

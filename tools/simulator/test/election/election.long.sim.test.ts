@@ -210,7 +210,6 @@ describe("the simulator notices a broken rule", () => {
       assert.isAbove(runElection({ strategy, scenario, nodes: 3, seed: 1 }).dualMasterMillis, 0)
     })
   }
-
 })
 
 /** The same faults, with every crash a loss of the disk too. */

@@ -1,5 +1,5 @@
 /** The options of the etcd driver: which clusters, how they are reached, and how long each call may take. */
-import { duration, withDefault } from "@coterie/membership/options"
+import { duration, withDefault } from "@coterie/membership/internal/options"
 import { Schema } from "effect"
 
 import { count, engineGroups, engineOptionProblem, EngineTls } from "../optionFields.ts"

@@ -8,7 +8,7 @@
  * with the role `root` from 3.4.42, 3.5.28 and 3.6.0 on; before that, etcd lets anybody transfer leadership, even with
  * authentication on.
  */
-import { checkLayerOptions } from "@coterie/membership/options"
+import { checkLayerOptions } from "@coterie/membership/internal/options"
 import { Cache, Effect, Layer } from "effect"
 
 import { ConsensusGroups } from "../../ConsensusGroups.ts"

@@ -5,7 +5,7 @@
  * Asks for status, the list of members, a member's command line, a hash and a transfer, and adds, promotes, removes and
  * defragments members. With authentication on, the user needs the role `root`.
  */
-import { checkLayerOptions } from "@coterie/membership/options"
+import { checkLayerOptions } from "@coterie/membership/internal/options"
 import { type Duration, Effect, Layer } from "effect"
 
 import { type ProtocolViolation, Unauthorized, Unavailable, Unsupported } from "../../ConsensusGroups.ts"

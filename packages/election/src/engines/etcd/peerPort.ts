@@ -2,7 +2,7 @@
 import { connect } from "node:net"
 import { networkInterfaces } from "node:os"
 
-import { lookup } from "@coterie/membership/sharedLookup"
+import { lookup } from "@coterie/membership/internal/sharedLookup"
 import { type Duration, Effect } from "effect"
 
 import { silenceOf } from "../core/silenceOf.ts"

@@ -1,5 +1,5 @@
 /** HTTP/1.1 requests to one server through undici, over connections that stay open. No redirect is followed. */
-import { answerTooLarge, type HttpFailure, httpFailure, type PooledAnswer } from "@coterie/membership/httpPool"
+import { answerTooLarge, type HttpFailure, httpFailure, type PooledAnswer } from "@coterie/membership/internal/httpPool"
 import { Effect, type Scope } from "effect"
 import type { Dispatcher, Pool } from "undici"
 

@@ -1,7 +1,7 @@
 /** Whether a host is on this machine or in a private network, where a proxy for the internet does not lead. */
 import { isIP } from "node:net"
 
-import { addressesOf } from "@coterie/membership/sharedLookup"
+import { addressesOf } from "@coterie/membership/internal/sharedLookup"
 import { Effect } from "effect"
 
 import { isInRanges } from "./isInRanges.ts"

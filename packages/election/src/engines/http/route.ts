@@ -5,8 +5,8 @@
 import process from "node:process"
 import type { ConnectionOptions } from "node:tls"
 
-import type { HttpFailure, PooledAnswer } from "@coterie/membership/httpPool"
-import { lookup } from "@coterie/membership/sharedLookup"
+import type { HttpFailure, PooledAnswer } from "@coterie/membership/internal/httpPool"
+import { lookup } from "@coterie/membership/internal/sharedLookup"
 import { Duration, Effect, Exit, RcRef } from "effect"
 import type { Dispatcher, Pool } from "undici"
 

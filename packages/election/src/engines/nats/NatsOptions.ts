@@ -1,5 +1,5 @@
 /** The options of the NATS driver: the local server, the credentials, and the timeouts. */
-import { duration, timeProblem, withDefault } from "@coterie/membership/options"
+import { duration, timeProblem, withDefault } from "@coterie/membership/internal/options"
 import { Schema } from "effect"
 
 import { count, EngineTls } from "../optionFields.ts"

@@ -1,5 +1,5 @@
 /** What the driver does with the groups of one server: read them, ask who answers, and time a round trip to a server. */
-import { makeSteadyCache } from "@coterie/membership/steadyCache"
+import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
 import { Cache, Duration, Effect, Exit, Result } from "effect"
 
 import {

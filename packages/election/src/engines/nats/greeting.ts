@@ -7,7 +7,7 @@
  */
 import { connect } from "node:net"
 
-import { lookup } from "@coterie/membership/sharedLookup"
+import { lookup } from "@coterie/membership/internal/sharedLookup"
 import { Effect, Result, Schema } from "effect"
 
 import { ProtocolViolation, Unavailable } from "../../ConsensusGroups.ts"

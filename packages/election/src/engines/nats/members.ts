@@ -8,7 +8,7 @@
  * `$JS.API.STREAM.NAMES`, `$JS.API.CONSUMER.NAMES.*` and `$SYS.REQ.USER.INFO`, which show the streams and consumers
  * that no server serves.
  */
-import { checkLayerOptions } from "@coterie/membership/options"
+import { checkLayerOptions } from "@coterie/membership/internal/options"
 import { Effect, Layer } from "effect"
 
 import { Unauthorized, Unavailable, UnknownGroup } from "../../ConsensusGroups.ts"

@@ -7,7 +7,7 @@
  * positions and round trips of the servers need the system account. Servers that want TLS before they say anything
  * (`handshake_first`) are not supported.
  */
-import { checkLayerOptions } from "@coterie/membership/options"
+import { checkLayerOptions } from "@coterie/membership/internal/options"
 import { Effect, identity, Layer } from "effect"
 
 import { ConsensusGroups, type StepDownOptions, UnknownGroup } from "../../ConsensusGroups.ts"

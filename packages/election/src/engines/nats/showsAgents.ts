@@ -1,5 +1,5 @@
 /** Looks for the connections of Coterie's agents. */
-import { checkOptions } from "@coterie/membership/options"
+import { checkOptions } from "@coterie/membership/internal/options"
 import { DateTime, Duration, Effect, Schema } from "effect"
 
 import { clientName } from "./connections.ts"

@@ -3,7 +3,7 @@ import { X509Certificate } from "node:crypto"
 import { isIP } from "node:net"
 import { connect, type DetailedPeerCertificate } from "node:tls"
 
-import { lookup } from "@coterie/membership/sharedLookup"
+import { lookup } from "@coterie/membership/internal/sharedLookup"
 import { type Duration, Effect, Redacted, Result } from "effect"
 
 import type { MemberSilence } from "../../EngineReading.ts"

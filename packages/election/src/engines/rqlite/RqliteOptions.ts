@@ -1,5 +1,5 @@
 /** The options of the rqlite driver: which groups, how they are reached, and how long each call may take. */
-import { duration, withDefault } from "@coterie/membership/options"
+import { duration, withDefault } from "@coterie/membership/internal/options"
 import { Schema } from "effect"
 
 import { count, engineGroups, engineOptionProblem, EngineOrigin, EngineTls } from "../optionFields.ts"

@@ -1,5 +1,5 @@
 /** What the driver does with one group: read it, ask who answers, and time a round trip to a replica. */
-import { makeSteadyCache, type SteadyCache } from "@coterie/membership/steadyCache"
+import { makeSteadyCache, type SteadyCache } from "@coterie/membership/internal/monotonicCache"
 import { Cache, Duration, Effect, Exit } from "effect"
 
 import { ProtocolViolation, type RttRows, Unavailable, UnknownTarget, Unsupported } from "../../ConsensusGroups.ts"

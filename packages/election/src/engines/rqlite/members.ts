@@ -5,7 +5,7 @@
  * Asks `GET /status`, `/nodes` and `/debug/vars`, `POST /leader` and `DELETE /remove`. Users need the permissions
  * `status`, `leader-ops` and `remove`.
  */
-import { checkLayerOptions } from "@coterie/membership/options"
+import { checkLayerOptions } from "@coterie/membership/internal/options"
 import { Duration, Effect, Layer } from "effect"
 
 import { ProtocolViolation, Unauthorized, Unavailable } from "../../ConsensusGroups.ts"

@@ -4,7 +4,7 @@
  * Asks `GET /status`, `/nodes`, `/readyz`, two routes under `/debug`, and `POST /leader`. Users need the permissions
  * `status`, `ready`, `leader-ops`. Only `confirmed` sends a query, `SELECT 1`, and needs the permission `query`.
  */
-import { checkLayerOptions } from "@coterie/membership/options"
+import { checkLayerOptions } from "@coterie/membership/internal/options"
 import { Effect, Layer } from "effect"
 
 import { ConsensusGroups } from "../../ConsensusGroups.ts"

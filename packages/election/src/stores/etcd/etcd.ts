@@ -6,7 +6,7 @@
  * #15247), which would cause two leaders. So the key outlives its holder, and contenders measure expiry by their own
  * clocks, as in every store. The user needs permission to read and write the keys under `prefix`.
  */
-import { checkLayerOptions, duration, timeProblem, withDefault } from "@coterie/membership/options"
+import { checkLayerOptions, duration, timeProblem, withDefault } from "@coterie/membership/internal/options"
 import { Effect, Layer, Schema } from "effect"
 
 import { EtcdAuth } from "../../engines/etcd/EtcdOptions.ts"

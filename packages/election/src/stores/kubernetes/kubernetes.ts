@@ -7,7 +7,7 @@
  * again.
  */
 import { monotonicMillis } from "@coterie/membership"
-import { checkLayerOptions, duration, timeProblem } from "@coterie/membership/options"
+import { checkLayerOptions, duration, timeProblem } from "@coterie/membership/internal/options"
 import { Clock, Effect, Layer, Schema } from "effect"
 
 import { ProtocolViolation } from "../../ConsensusGroups.ts"

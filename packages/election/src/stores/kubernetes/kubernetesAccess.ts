@@ -2,8 +2,8 @@
 import { readFile } from "node:fs/promises"
 import process from "node:process"
 
-import { formatHostPort } from "@coterie/membership/hostPort"
-import { OptionInvalid } from "@coterie/membership/options"
+import { formatHostPort } from "@coterie/membership/internal/hostPort"
+import { OptionInvalid } from "@coterie/membership/internal/options"
 import { Effect, Predicate } from "effect"
 
 import { Unauthorized } from "../../ConsensusGroups.ts"

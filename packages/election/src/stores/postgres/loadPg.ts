@@ -2,7 +2,7 @@
  * `pg`, loaded on demand: a bundler would hoist a static import, and a program for another store would then need the
  * package too.
  */
-import { OptionInvalid } from "@coterie/membership/options"
+import { OptionInvalid } from "@coterie/membership/internal/options"
 import { Effect } from "effect"
 import type * as Module from "pg"
 

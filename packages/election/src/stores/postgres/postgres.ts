@@ -5,7 +5,7 @@
  * synchronous replication prevents that. The store keeps no session state, so it works through poolers such as
  * PgBouncer, in any mode.
  */
-import { checkLayerOptions, duration, timeProblem } from "@coterie/membership/options"
+import { checkLayerOptions, duration, timeProblem } from "@coterie/membership/internal/options"
 import { Effect, Layer, Redacted, Schema } from "effect"
 
 import { EngineTls } from "../../engines/optionFields.ts"

@@ -1,5 +1,5 @@
 /** Assembles the store in PostgreSQL, for a URL and for the application's pool. */
-import { checkOptions } from "@coterie/membership/options"
+import { checkOptions } from "@coterie/membership/internal/options"
 import { Duration, Effect, Layer, Redacted, Schema } from "effect"
 
 import { LeaseStore } from "../LeaseStore.ts"

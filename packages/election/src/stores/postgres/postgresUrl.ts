@@ -4,7 +4,7 @@
  */
 import { createSecureContext, type SecureContextOptions } from "node:tls"
 
-import { OptionInvalid } from "@coterie/membership/options"
+import { OptionInvalid } from "@coterie/membership/internal/options"
 import { Effect, Redacted } from "effect"
 
 import type { Pg } from "./loadPg.ts"

@@ -1,4 +1,4 @@
-/** Makes errors of `ioredis` safe to show. Internal: this path is exported for `@coterie/rebalancer`. */
+/** Makes errors of `ioredis` safe to show. */
 import { hidePasswords } from "../../engines/core/hidePasswords.ts"
 
 /** Replies that callers parse. They repeat nothing, but a weak password may be one of their words. */

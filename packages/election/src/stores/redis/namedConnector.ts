@@ -2,7 +2,7 @@
 import { connect, type Socket } from "node:net"
 import { connect as connectSecurely, type ConnectionOptions } from "node:tls"
 
-import { lookup } from "@coterie/membership/sharedLookup"
+import { lookup } from "@coterie/membership/internal/sharedLookup"
 import type { RedisOptions } from "ioredis"
 
 type Connector = NonNullable<RedisOptions["Connector"]>

@@ -7,8 +7,8 @@
  * notes. The rules are in `core/redisLease.ts`.
  */
 import { monotonicMillis } from "@coterie/membership"
-import { logSeldom } from "@coterie/membership/logSeldom"
-import { checkLayerOptions, duration, timeProblem } from "@coterie/membership/options"
+import { logSeldom } from "@coterie/membership/internal/logSeldom"
+import { checkLayerOptions, duration, timeProblem } from "@coterie/membership/internal/options"
 import { Duration, Effect, Layer, Redacted, Schema } from "effect"
 
 import { LeaseStore, type LeaseStoreError, type TakeOver } from "../LeaseStore.ts"

@@ -1,7 +1,7 @@
 /** The store's connections, one for each server. A connection that has closed is replaced at its next use. */
 import type { Writable } from "node:stream"
 
-import { OptionInvalid } from "@coterie/membership/options"
+import { OptionInvalid } from "@coterie/membership/internal/options"
 import { Effect } from "effect"
 
 import { Unauthorized, Unavailable } from "../../ConsensusGroups.ts"

@@ -1,5 +1,5 @@
 /** Finds the primary that has a key: the one server, the one that Sentinels name, or a node of a Cluster. */
-import { logSeldom } from "@coterie/membership/logSeldom"
+import { logSeldom } from "@coterie/membership/internal/logSeldom"
 import { Effect, Schema } from "effect"
 
 import { type Unauthorized, Unavailable } from "../../ConsensusGroups.ts"

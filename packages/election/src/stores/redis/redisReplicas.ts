@@ -2,7 +2,7 @@
  * Waits until replicas have a write. `WAIT` blocks its connection, so all writes that are waiting share one, and no
  * slow replica may stretch it.
  */
-import { logSeldom } from "@coterie/membership/logSeldom"
+import { logSeldom } from "@coterie/membership/internal/logSeldom"
 import { Effect } from "effect"
 
 import { Unauthorized, Unavailable } from "../../ConsensusGroups.ts"

@@ -1,7 +1,7 @@
 /** Reads the URL of a store in Redis or Valkey. Its messages never show the URL, which may hold a password. */
 import { type ConnectionOptions, createSecureContext } from "node:tls"
 
-import { OptionInvalid } from "@coterie/membership/options"
+import { OptionInvalid } from "@coterie/membership/internal/options"
 
 import { readTlsParameters, tlsParameters } from "../tlsParameters.ts"
 

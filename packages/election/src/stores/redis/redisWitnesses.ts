@@ -1,5 +1,5 @@
 /** Asks who the primary of a key is. The witnesses are the Sentinels, or the primaries of a Cluster. */
-import { logSeldom } from "@coterie/membership/logSeldom"
+import { logSeldom } from "@coterie/membership/internal/logSeldom"
 import { Effect } from "effect"
 
 import { type Unauthorized, Unavailable } from "../../ConsensusGroups.ts"

@@ -4,7 +4,7 @@
  *
  * The user needs the permissions `execute` and `query`.
  */
-import { checkLayerOptions, duration, timeProblem } from "@coterie/membership/options"
+import { checkLayerOptions, duration, timeProblem } from "@coterie/membership/internal/options"
 import { Duration, Effect, Layer, Result, Schema } from "effect"
 
 import { ProtocolViolation, Unauthorized, Unavailable } from "../../ConsensusGroups.ts"

@@ -4,7 +4,7 @@
  * Not for network file systems, whose locks and shared memory SQLite cannot rely on. A process that is paused in the
  * middle of a write keeps the file locked, and no process leads until it resumes or exits.
  */
-import { checkLayerOptions, duration, timeProblem } from "@coterie/membership/options"
+import { checkLayerOptions, duration, timeProblem } from "@coterie/membership/internal/options"
 import { Duration, Effect, Layer, Schema } from "effect"
 
 import { createLeaseTable, leaseTable } from "../leaseSql.ts"

@@ -1,7 +1,7 @@
 /** The election on a non-voting node, which asks the voters who leads and never leads itself. */
 import { Membership, monotonicMillis, type NodeId, type PeerCall, PeerCalls } from "@coterie/membership"
-import { keepRunning } from "@coterie/membership/keepRunning"
-import { checkLayerOptions, Time } from "@coterie/membership/options"
+import { keepRunning } from "@coterie/membership/internal/keepRunning"
+import { checkLayerOptions, Time } from "@coterie/membership/internal/options"
 import { Duration, Effect, Layer, Option, Schedule, Schema, Stream, SubscriptionRef } from "effect"
 
 import { Election, type Leadership, NotLeading, type Quorum } from "../../Election.ts"
@@ -225,11 +225,7 @@ const makeAskVoters = ({ interval, voters }: FollowOptions, calls: PeerCalls["Se
 }
 
 /** Nobody who knows answers. */
-const unexplained = (
-  self: NodeId,
-  { voters }: FollowOptions,
-  { leader, term }: Leadership
-): LeadershipExplanation => ({
+const unexplained = (self: NodeId, { voters }: FollowOptions, { leader, term }: Leadership): LeadershipExplanation => ({
   strategy: "leasedQuorum",
   self,
   ...(leader === undefined ? {} : { leader }),

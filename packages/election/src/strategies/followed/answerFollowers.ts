@@ -1,7 +1,7 @@
 /** How voters serve nodes without a vote: they answer who leads, and send a hint when the leader changes. */
 import { NodeId, PeerCall, type PeerCalls } from "@coterie/membership"
-import { makeChangeHints } from "@coterie/membership/changeHints"
-import { keepRunning } from "@coterie/membership/keepRunning"
+import { makeChangeHints } from "@coterie/membership/internal/changeHints"
+import { keepRunning } from "@coterie/membership/internal/keepRunning"
 import { Effect, Schema, Stream } from "effect"
 
 import type { Election } from "../../Election.ts"

@@ -50,9 +50,7 @@ export const voteOrFollow = Effect.fnUntraced(function* <E, R>(
   )
   const election: Election["Service"] = votes ? yield* vote : { ...(yield* follow), failOver }
 
-  const { answerByDefault } = peers.calls
-  if (answerByDefault === undefined) return election
-  const calls = { ...peers.calls, answer: answerByDefault }
+  const calls = { ...peers.calls, answer: peers.calls.answerByDefault }
   yield* Scope.provide(answerFollowers(election, calls, votes), answering)
   if (votes)
     yield* Scope.provide(

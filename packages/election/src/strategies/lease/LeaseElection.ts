@@ -8,7 +8,7 @@
  *
  * Wall clocks play no part. Provide `layerSuspendClock` if machines may be suspended.
  */
-import { checkLayerOptions } from "@coterie/membership/options"
+import { checkLayerOptions } from "@coterie/membership/internal/options"
 import { Duration, Effect, Layer, Random, Scope } from "effect"
 
 import { Election, type Leadership } from "../../Election.ts"

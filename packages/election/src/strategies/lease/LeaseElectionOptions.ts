@@ -1,6 +1,6 @@
 /** Options of `LeaseElection`. */
 import { NodeId } from "@coterie/membership"
-import { duration, Time, withDefault, wrongOption } from "@coterie/membership/options"
+import { duration, Time, withDefault, wrongOption } from "@coterie/membership/internal/options"
 import { Duration, Schema } from "effect"
 
 import type { ContenderTiming } from "./core/leaseContenderState.ts"

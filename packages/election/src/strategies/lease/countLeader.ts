@@ -12,22 +12,17 @@ import type { Holder, LeaseStore } from "../../stores/LeaseStore.ts"
 
 const leadersNote = "leaders"
 
-/**
- * Draws the next number above `floor` for this holder; undefined when the store did not confirm it. In stores without
- * notes it is the epoch.
- */
+/** Draws the next number above `floor` for this holder; undefined when the store did not confirm it. */
 export const countLeader = (
   { notes }: LeaseStore["Service"],
   name: string,
   by: Holder,
   floor = 0
-): Effect.Effect<number | undefined> => {
-  if (notes === undefined) return Effect.succeed(Math.max(by.epoch, floor + 1))
-  return Effect.gen(function* () {
+): Effect.Effect<number | undefined> =>
+  Effect.gen(function* () {
     const { text = "", version: from = 0 } = (yield* notes.read(name, leadersNote)) ?? {}
     // A note that an earlier release has stored holds a name instead of a number.
     const drawn = Math.max(from, /^\d{1,15}$/.test(text) ? Number(text) : 0, floor) + 1
     return (yield* notes.write(name, leadersNote, { by, from, text: String(drawn) })) ? drawn : undefined
     // Renewals already report problems with the store.
   }).pipe(Effect.catch(() => Effect.undefined))
-}

@@ -1,6 +1,6 @@
 /** Metrics and logs about the store of a lease election. */
 import { makeLoopMetrics, monotonicMillis } from "@coterie/membership"
-import { logSeldom } from "@coterie/membership/logSeldom"
+import { logSeldom } from "@coterie/membership/internal/logSeldom"
 import { Effect } from "effect"
 
 import type { LeaseStoreError } from "../../stores/LeaseStore.ts"

@@ -1,8 +1,8 @@
 /** One node of a lease election: drives the core, and makes the calls to the store that the core requests. */
 import { monotonicMillis, type NodeId } from "@coterie/membership"
-import { reportDefect } from "@coterie/membership/keepRunning"
-import { logSeldom } from "@coterie/membership/logSeldom"
-import type { Undated } from "@coterie/membership/Undated"
+import type { Undated } from "@coterie/membership/internal/core/Undated"
+import { reportDefect } from "@coterie/membership/internal/keepRunning"
+import { logSeldom } from "@coterie/membership/internal/logSeldom"
 import { Cause, Duration, Effect, Random, type Scope } from "effect"
 
 import { ProtocolViolation, TimedOut } from "../../ConsensusGroups.ts"

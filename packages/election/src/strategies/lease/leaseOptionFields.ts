@@ -1,5 +1,5 @@
 /** Option fields of the elections by lease, and the rule that keeps two clocks from making two leaders. */
-import { withDefault, wrongOption } from "@coterie/membership/options"
+import { withDefault, wrongOption } from "@coterie/membership/internal/options"
 import { Duration, Schema } from "effect"
 
 /** How fast or slow any clock may run, as a fraction from 0 to 0.1. Default 0.025. */

@@ -1,5 +1,5 @@
 /** Tells people of a wait for the lease. */
-import { logSeldom } from "@coterie/membership/logSeldom"
+import { logSeldom } from "@coterie/membership/internal/logSeldom"
 import { DateTime, Duration, Effect } from "effect"
 
 import type { ContenderTiming } from "./core/leaseContenderState.ts"

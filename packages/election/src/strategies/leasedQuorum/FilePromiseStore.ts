@@ -5,8 +5,8 @@
 import { readFile } from "node:fs/promises"
 import { dirname, resolve } from "node:path"
 
-import { checkOptions } from "@coterie/membership/options"
-import { replaceFile, syncFolder } from "@coterie/membership/replaceFile"
+import { checkOptions } from "@coterie/membership/internal/options"
+import { replaceFile, syncFolder } from "@coterie/membership/internal/replaceFile"
 import { Effect, Layer, Schema, Semaphore } from "effect"
 
 import { PromisedEpoch, PromiseStore, PromiseStoreFailed } from "./PromiseStore.ts"

@@ -3,7 +3,7 @@
  * or a release is sent immediately, as a separate call.
  */
 import { Heartbeats, NodeId, PeerCall, PeerCalls } from "@coterie/membership"
-import { closingTimeout } from "@coterie/membership/closingTimeout"
+import { closingTimeout } from "@coterie/membership/internal/closingTimeout"
 import { Effect, FiberSet, Layer, Option, Schema } from "effect"
 
 import { ElectionConfig, piggybackConfig } from "../../leadership/configPiggyback.ts"

@@ -10,8 +10,8 @@
  * by restarts or through `ChangingVoters`. A handover takes three round trips and two disk writes.
  */
 import type { NodeId } from "@coterie/membership"
-import { keepRunning } from "@coterie/membership/keepRunning"
-import { checkLayerOptions } from "@coterie/membership/options"
+import { keepRunning } from "@coterie/membership/internal/keepRunning"
+import { checkLayerOptions } from "@coterie/membership/internal/options"
 import { Duration, Effect, Layer, Option, Scope, Stream } from "effect"
 
 import { Election, TransferRefused } from "../../Election.ts"

@@ -2,7 +2,7 @@
  * Options of `LeasedQuorumElection`. All nodes of a cluster must use the same ones, and nodes with different leases
  * reject each other.
  */
-import { duration, OptionInvalid, Time, wrongOption } from "@coterie/membership/options"
+import { duration, OptionInvalid, Time, wrongOption } from "@coterie/membership/internal/options"
 import { Duration, Effect, Schema } from "effect"
 
 import { drift, guardMillisOf, leaseProblem } from "../lease/leaseOptionFields.ts"

@@ -4,7 +4,7 @@
  */
 import type { DatabaseSync } from "node:sqlite"
 
-import { checkLayerOptions } from "@coterie/membership/options"
+import { checkLayerOptions } from "@coterie/membership/internal/options"
 import { Effect, Layer, Schema } from "effect"
 
 import { PromisedEpoch, PromiseStore, PromiseStoreFailed } from "./PromiseStore.ts"

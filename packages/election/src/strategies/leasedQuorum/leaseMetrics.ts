@@ -1,6 +1,6 @@
 /** What a leased quorum election reports to metrics and logs. */
 import type { NodeId } from "@coterie/membership"
-import { logSeldom } from "@coterie/membership/logSeldom"
+import { logSeldom } from "@coterie/membership/internal/logSeldom"
 import { Effect, Metric } from "effect"
 
 import { reportConfigNews } from "../../leadership/configPiggyback.ts"

@@ -1,5 +1,5 @@
 /** One node of a leased quorum: drives the core, saves its promises and sends its messages. */
-import type { Undated } from "@coterie/membership/Undated"
+import type { Undated } from "@coterie/membership/internal/core/Undated"
 import { Clock, Effect, Option, Random } from "effect"
 
 import type { Leadership } from "../../Election.ts"

@@ -1,6 +1,12 @@
 /** Runs the nodes of a user's service in one process, with real memberships and elections, on the `TestClock`. */
 import { NodeId } from "@coterie/membership"
-import { checkLayerOptions, duration, type TimeInput, withDefault, wrongOption } from "@coterie/membership/options"
+import {
+  checkLayerOptions,
+  duration,
+  type TimeInput,
+  withDefault,
+  wrongOption
+} from "@coterie/membership/internal/options"
 import { Clock, Context, type Duration, Effect, Exit, Fiber, type Layer, Option, Random, Schema, Scope } from "effect"
 
 import { Election } from "../../Election.ts"

@@ -35,8 +35,6 @@ const account = (namespace: string, leases?: Array<string>) =>
 const kubectl = (namespace: string, words: string, input?: string) =>
   Server.use((server) => Effect.promise(() => server.kubectl([`--namespace=${namespace}`, ...words.split(" ")], input)))
 
-const notesOf = ({ notes }: LeaseStore["Service"]) => notes ?? assert.fail("the store keeps no notes")
-
 const take = Effect.fnUntraced(function* (store: LeaseStore["Service"], holder: string, epochMin = 1) {
   const epoch = yield* store.takeOver("jobs", {
     from: yield* store.read("jobs"),
@@ -81,7 +79,7 @@ describe.skipIf(!requireKubernetes("leases in Kubernetes").available)("leases in
         const holder = yield* open(options)
         const follower = yield* open(options)
         const by = yield* take(holder, "a#1")
-        yield* notesOf(holder).write("jobs", "text", { by, from: 0, text: "n2 is drained" })
+        yield* holder.notes.write("jobs", "text", { by, from: 0, text: "n2 is drained" })
         const before = yield* follower.read("jobs")
         yield* kubectl("deleted", "delete lease jobs")
 
@@ -92,7 +90,7 @@ describe.skipIf(!requireKubernetes("leases in Kubernetes").available)("leases in
         )
         assert.isAbove((yield* take(follower, "b#1")).epoch, by.epoch)
         const newcomer = yield* open(options)
-        assert.deepStrictEqual(yield* notesOf(newcomer).read("jobs", "text"), {
+        assert.deepStrictEqual(yield* newcomer.notes.read("jobs", "text"), {
           version: 1,
           text: "n2 is drained"
         })
@@ -104,7 +102,7 @@ describe.skipIf(!requireKubernetes("leases in Kubernetes").available)("leases in
         const options = yield* account("lost")
         const store = yield* open(options)
         const by = yield* take(store, "a#1")
-        yield* notesOf(store).write("jobs", "text", { by, from: 0, text: "paused" })
+        yield* store.notes.write("jobs", "text", { by, from: 0, text: "paused" })
         yield* store.release("jobs", by)
         yield* kubectl("lost", "delete lease jobs")
         assert.strictEqual((yield* store.read("jobs"))?.holder, "unknown")
@@ -126,8 +124,8 @@ describe.skipIf(!requireKubernetes("leases in Kubernetes").available)("leases in
         yield* kubectl("edited", "label lease jobs team=blue")
         const by = yield* take(store, "b#1", epoch + 3_600_000)
         assert.strictEqual(by.epoch, epoch + 3_600_000)
-        yield* notesOf(store).write("jobs", "x".repeat(64), { by, from: 0, text: "longest name" })
-        assert.strictEqual((yield* notesOf(store).read("jobs", "x".repeat(64)))?.text, "longest name")
+        yield* store.notes.write("jobs", "x".repeat(64), { by, from: 0, text: "longest name" })
+        assert.strictEqual((yield* store.notes.read("jobs", "x".repeat(64)))?.text, "longest name")
         assert.include(yield* kubectl("edited", "get lease jobs --show-labels"), "team=blue")
       })
     )
@@ -176,7 +174,7 @@ describe.skipIf(!requireKubernetes("leases in Kubernetes").available)("leases in
           const empty = { apiVersion: "coordination.k8s.io/v1", kind: "Lease", metadata: { name: "jobs" } }
           yield* kubectl("full", "create --filename=-", JSON.stringify(empty))
           const by = yield* take(store, "a#1")
-          const write = (note: string) => notesOf(store).write("jobs", note, { by, from: 0, text: "<".repeat(32_768) })
+          const write = (note: string) => store.notes.write("jobs", note, { by, from: 0, text: "<".repeat(32_768) })
           for (const note of "abcdefg") assert.isTrue(yield* write(note))
           assert.match((yield* Effect.flip(write("h"))).message, /422.*262144 bytes/)
           assert.isTrue(yield* store.renew("jobs", by))

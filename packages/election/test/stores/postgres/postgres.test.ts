@@ -1,4 +1,4 @@
-import { OptionInvalid } from "@coterie/membership/options"
+import { OptionInvalid } from "@coterie/membership/internal/options"
 import { assert, describe, it } from "@effect/vitest"
 import { Layer, Redacted, Result, Schema } from "effect"
 import { Client } from "pg"

@@ -7,7 +7,7 @@
  * measure at no extra cost, but their values are minutes old in a large cluster.
  */
 import { type CallFailed, NodeId, PeerCall, PeerCalls } from "@coterie/membership"
-import { checkLayerOptions, type TimeInput } from "@coterie/membership/options"
+import { checkLayerOptions, type TimeInput } from "@coterie/membership/internal/options"
 import { Effect, Layer } from "effect"
 
 import { EchoLimits, unlessLate } from "./loopLateness.ts"

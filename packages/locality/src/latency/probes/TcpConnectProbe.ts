@@ -7,9 +7,9 @@
  */
 import { connect } from "node:net"
 
-import { parseHostPort } from "@coterie/membership/hostPort"
-import { checkLayerOptions, duration, timeProblem, type TimeInput } from "@coterie/membership/options"
-import { lookup } from "@coterie/membership/sharedLookup"
+import { parseHostPort } from "@coterie/membership/internal/hostPort"
+import { checkLayerOptions, duration, timeProblem, type TimeInput } from "@coterie/membership/internal/options"
+import { lookup } from "@coterie/membership/internal/sharedLookup"
 import { Clock, Duration, Effect, Layer, Schema } from "effect"
 
 import { ProbeFailed, type ProbeTarget, RttProbe } from "./RttProbe.ts"

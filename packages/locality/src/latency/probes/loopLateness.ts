@@ -5,7 +5,7 @@
 import { performance } from "node:perf_hooks"
 import { clearInterval, setInterval } from "node:timers"
 
-import { duration, timeProblem } from "@coterie/membership/options"
+import { duration, timeProblem } from "@coterie/membership/internal/options"
 import { Duration, Effect, Schema } from "effect"
 
 import { countEchoDropped } from "../../placement/localityMetrics.ts"

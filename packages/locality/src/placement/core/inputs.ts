@@ -77,16 +77,10 @@ const setAssignments = (
   return evaluateSoon({ ...state, assignments: { wanted, maxDetourMillis, kept } }, nowMillis, hasChanged)
 }
 
-const clearAttempts = (
-  state: PlacementState,
-  { group, nowMillis }: Happened<"AttemptsCleared">
-): PlacementState => {
+const clearAttempts = (state: PlacementState, { group, nowMillis }: Happened<"AttemptsCleared">): PlacementState => {
   const ownAttempts = state.ownAttempts.filter((attempt) => attempt.group !== group)
   const guards = forgive(groupOf(state, group).guards, nowMillis)
   const cleared = withGroup({ ...state, ownAttempts }, group, { guards })
   // The engine has not listed an unknown group, so reading it would only fail.
   return state.groups.has(group) ? dueBy(cleared, group, nowMillis) : cleared
 }
-
-
-

@@ -341,4 +341,3 @@ export const withGroup = (state: PlacementState, group: string, change: Partial<
 /** Has the group evaluated at this time at the latest. */
 export const dueBy = (state: PlacementState, group: string, atMillis: number): PlacementState =>
   atMillis < groupOf(state, group).lookAgainMillis ? withGroup(state, group, { lookAgainMillis: atMillis }) : state
-

@@ -2,7 +2,7 @@
 import { isIP } from "node:net"
 import { TLSSocket } from "node:tls"
 
-import { isLoopback } from "@coterie/membership/hostPort"
+import { isLoopback } from "@coterie/membership/internal/hostPort"
 import * as NodeHttpServerRequest from "@effect/platform-node/NodeHttpServerRequest"
 import type { HttpServerRequest } from "effect/http"
 

@@ -3,7 +3,7 @@ import { createServer, type Server } from "node:http"
 import { createServer as createTlsServer } from "node:https"
 import type { Server as TlsServer } from "node:tls"
 
-import { formatHostPort, type HostPort } from "@coterie/membership/hostPort"
+import { formatHostPort, type HostPort } from "@coterie/membership/internal/hostPort"
 import * as NodeHttpServer from "@effect/platform-node/NodeHttpServer"
 import { ByteSize, Duration, Effect, Layer, Metric } from "effect"
 import { HttpIncomingMessage, HttpRouter, HttpServer, type HttpServerError, ProblemDetails } from "effect/http"

@@ -3,7 +3,7 @@
  *
  * The rules run once every section is valid by itself.
  */
-import { formatHostPort, isLoopback, isWildcard } from "@coterie/membership/hostPort"
+import { formatHostPort, isLoopback, isWildcard } from "@coterie/membership/internal/hostPort"
 import { Duration, type Schema } from "effect"
 
 import { formatDuration, issueAt } from "../configValues.ts"
@@ -84,12 +84,7 @@ const election: Rule = ({ election, membership, node }) => {
 const voters: Rule = ({ election: { strategy, voters = [] }, membership, node }) => {
   if (voters.length === 0) return []
   if (strategy === "none" || strategy === "store")
-    return [
-      issueAt(
-        ["election", "voters"],
-        `is not used by strategy "${strategy}"; remove one of the two settings`
-      )
-    ]
+    return [issueAt(["election", "voters"], `is not used by strategy "${strategy}"; remove one of the two settings`)]
   const isKnown = (id: string) => id === node.id || membership.peers.some((peer) => peer.id === id)
   return voters.flatMap((id, index) => {
     const at = ["election", "voters", index]

@@ -2,7 +2,7 @@
  * Warnings about what a configuration exposes to anyone who reaches a port. The exposure may be intended, so it is only
  * logged at each start.
  */
-import { formatHostPort, isLoopback } from "@coterie/membership/hostPort"
+import { formatHostPort, isLoopback } from "@coterie/membership/internal/hostPort"
 
 import { arePeersProven } from "../peerTrust.ts"
 import type { RuntimeConfig } from "../runtimeConfig.ts"

@@ -1,8 +1,8 @@
 /** Checks the settings of SWIM: keys, seeds and voters. */
 import { isIP } from "node:net"
 
-import { seedsMax, votersMax } from "@coterie/membership/core/clusterLimits"
-import { formatHostPort, isLoopback, isWildcard, parseHostPort } from "@coterie/membership/hostPort"
+import { seedsMax, votersMax } from "@coterie/membership/internal/core/clusterLimits"
+import { formatHostPort, isLoopback, isWildcard, parseHostPort } from "@coterie/membership/internal/hostPort"
 import type { Schema } from "effect"
 
 import { isIpAddress, ownAddress } from "../ownAddress.ts"

@@ -1,5 +1,5 @@
 /** The keys of `api`: where operators reach an agent, and who may. */
-import { isLoopback } from "@coterie/membership/hostPort"
+import { isLoopback } from "@coterie/membership/internal/hostPort"
 import { Schema } from "effect"
 
 import {
@@ -57,7 +57,12 @@ type Fields = Schema.Struct.Type<typeof fields>
 const problems = (api: Fields): ReadonlyArray<Schema.FilterIssue> => [
   ...(isLoopback(api.ops.host) || api.allowPlaintext ? [] : missingGuards(api)),
   ...(api.allowRemoteChanges && api.tokens_file !== undefined
-    ? [{ path: ["allowRemoteChanges"], issue: "cannot be combined with tokens_file: give operators a token with the role operator" }]
+    ? [
+        {
+          path: ["allowRemoteChanges"],
+          issue: "cannot be combined with tokens_file: give operators a token with the role operator"
+        }
+      ]
     : [])
 ]
 

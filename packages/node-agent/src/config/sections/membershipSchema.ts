@@ -1,6 +1,6 @@
 /** The keys of `membership`, each where its mode takes it. */
 import { swimKeysMax } from "@coterie/membership"
-import { meshPeersMax, seedsMax } from "@coterie/membership/core/clusterLimits"
+import { meshPeersMax, seedsMax } from "@coterie/membership/internal/core/clusterLimits"
 import { Duration, Predicate, Schema } from "effect"
 
 import {

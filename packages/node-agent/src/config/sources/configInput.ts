@@ -1,5 +1,5 @@
 /** A configuration as code gives it, and how it would be written in YAML. */
-import { readTime, type TimeInput } from "@coterie/membership/options"
+import { readTime, type TimeInput } from "@coterie/membership/internal/options"
 import { type Duration, Option, Redacted, type Schema } from "effect"
 
 import { formatDuration } from "../configValues.ts"

@@ -2,7 +2,7 @@
 import { connect, isIP, type Socket } from "node:net"
 import { connect as connectSecurely, type ConnectionOptions } from "node:tls"
 
-import { lookup } from "@coterie/membership/sharedLookup"
+import { lookup } from "@coterie/membership/internal/sharedLookup"
 import { Deferred, Duration, Effect, Latch } from "effect"
 
 import { CliFailure, exitCode, refusedError } from "../../cli/exit.ts"

@@ -1,6 +1,6 @@
 /** Asks every node of an engine with groups what it sees, as the agents beside them would. It only reads. */
 import type { ConsensusError, ConsensusGroups, GroupStatus } from "@coterie/election"
-import { isDowngrade } from "@coterie/election/core/isDowngrade"
+import { isDowngrade } from "@coterie/election/internal/core/isDowngrade"
 import { Duration, Effect, Result } from "effect"
 
 import { exitCode } from "../../cli/exit.ts"

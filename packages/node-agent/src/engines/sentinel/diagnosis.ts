@@ -1,5 +1,5 @@
 /** What is known about servers and Sentinels without a network. */
-import { SentinelInspection, sentinelReading, sentinelRules } from "@coterie/rebalancer/engine/sentinel"
+import { SentinelInspection, sentinelReading, sentinelRules } from "@coterie/rebalancer/internal/sentinel"
 import { Effect, Schema } from "effect"
 
 import type { EngineRules } from "../../runtime/engines/EngineKind.ts"

@@ -5,7 +5,7 @@ import {
   makeSentinelDriver,
   SentinelInspection,
   sentinelReading
-} from "@coterie/rebalancer/engine/sentinel"
+} from "@coterie/rebalancer/internal/sentinel"
 import { Duration, Effect, Schema } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"

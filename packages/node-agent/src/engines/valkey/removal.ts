@@ -7,7 +7,7 @@ import {
   makeValkeyMembers,
   nextServerStep,
   type ValkeyMembers
-} from "@coterie/rebalancer/members/valkey"
+} from "@coterie/rebalancer/internal/valkeyMembers"
 import { Effect, Result, Schema } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"

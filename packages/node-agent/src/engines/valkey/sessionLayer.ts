@@ -62,14 +62,14 @@ export const open = Effect.fnUntraced(function* (
     inspect,
     showsAgents: (addresses) =>
       surveys.pipe(
-        Effect.flatMap(({ showsAgents }) => showsAgents?.(addresses) ?? Effect.succeed(false)),
+        Effect.flatMap(({ showsAgents }) => showsAgents(addresses)),
         Effect.orElseSucceed(() => false)
       ),
     nodes: Effect.flatMap(connect, (parts) => nodesOf(Context.get(parts, ValkeyCluster), engine)),
     measure: (limits) => Effect.suspend(() => measureSlots({ ...limits, connect, survey: last, window })),
     handOver: handOverBy(failover),
     restartObstacle: failover.pipe(
-      Effect.flatMap(({ movingSlots }) => movingSlots ?? Effect.undefined),
+      Effect.flatMap(({ movingSlots }) => movingSlots),
       Effect.catch(({ detail }) => Effect.succeed(detail))
     ),
     removal: Effect.flatMap(

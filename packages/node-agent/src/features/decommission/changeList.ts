@@ -1,10 +1,10 @@
 /**
  * The agent that leads changes the list of agents: for the operations, and for agents that ask. The rules are in
- * `@coterie/election/core/voterList`.
+ * `@coterie/election/internal/core/voterList`.
  */
 import { LeaderLease } from "@coterie/election"
 import { Membership } from "@coterie/membership"
-import { heartbeatPeersMax, votersMax } from "@coterie/membership/core/clusterLimits"
+import { heartbeatPeersMax, votersMax } from "@coterie/membership/internal/core/clusterLimits"
 import { Effect, Option, Stream } from "effect"
 
 import { Health } from "../../Health.ts"

@@ -124,6 +124,6 @@ const stopOnceDecommissioned = Effect.fnUntraced(function* (changes: Stream.Stre
     Stream.dropWhile(({ decommissioned }) => decommissioned.includes(self)),
     Stream.switchMap(({ decommissioned }) => (decommissioned.includes(self) ? unlisted : Stream.empty)),
     Stream.take(1),
-    Stream.runForEach(() => Effect.delay(health.requestStop?.("decommissioned") ?? Effect.void, farewell))
+    Stream.runForEach(() => Effect.delay(health.requestStop("decommissioned"), farewell))
   )
 })

@@ -3,7 +3,7 @@ import { existsSync } from "node:fs"
 import { rm } from "node:fs/promises"
 import { join } from "node:path"
 
-import { replaceFile, syncFolder } from "@coterie/membership/replaceFile"
+import { replaceFile, syncFolder } from "@coterie/membership/internal/replaceFile"
 import { Effect, Stream } from "effect"
 
 import { Health } from "../../Health.ts"
@@ -21,7 +21,7 @@ export const followOverrides = Effect.gen(function* () {
   const config = yield* CurrentConfig
   const events = yield* EventLog
   const health = yield* Health
-  const followDecision = (drained: boolean) => health.followDecision?.(drained) ?? Effect.void
+  const followDecision = (drained: boolean) => health.followDecision(drained)
   const { isThere, keep } = drainMark(yield* openStateFolder(config))
   if (isThere) yield* followDecision(true)
   yield* changes.pipe(

@@ -2,7 +2,7 @@
 import { Election } from "@coterie/election"
 import { type Member, Membership } from "@coterie/membership"
 import { type Decided, Decisions, DecisionsUnavailable, LeaderDecisions } from "@coterie/rebalancer"
-import { nothingDecided } from "@coterie/rebalancer/core/decided"
+import { nothingDecided } from "@coterie/rebalancer/internal/core/decided"
 import { Context, Duration, Effect, Layer, Option, Result, Schedule, Stream } from "effect"
 
 import { arePeersProven } from "../../config/peerTrust.ts"

@@ -4,7 +4,7 @@
  */
 import { askLeader } from "@coterie/election"
 import { Membership, PeerCall, PeerCalls } from "@coterie/membership"
-import { makeSteadyCache } from "@coterie/membership/steadyCache"
+import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
 import { Effect, Result, Schedule, Schema } from "effect"
 
 import { gather, livingAgents } from "../../runtime/peers/gather.ts"

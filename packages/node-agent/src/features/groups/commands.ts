@@ -19,7 +19,9 @@ const storeModule = () => import("./cli/store.ts")
 const usage = (detail: string) => new CliFailure({ code: exitCode.usage, detail })
 
 export const engineCommand = (kinds: Engines["Service"]) =>
-  Command.make("engine", { watch }, ({ watch }) => showing(watch, storeModule, ({ showStore }) => showStore(kinds))).pipe(
+  Command.make("engine", { watch }, ({ watch }) =>
+    showing(watch, storeModule, ({ showStore }) => showStore(kinds))
+  ).pipe(
     withHelp({
       description: "List the engine's replicas with their role, state and lag, or their slots and memory",
       uses: readFlags,

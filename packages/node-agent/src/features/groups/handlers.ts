@@ -1,5 +1,5 @@
 /** Serves the routes about groups, and adds groups to the runtime's routes about leaders. */
-import { makeSteadyCache } from "@coterie/membership/steadyCache"
+import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
 import { Context, Duration, Effect, Ref } from "effect"
 
 import { Caller } from "../../api/Caller.ts"

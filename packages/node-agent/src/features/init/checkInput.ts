@@ -1,7 +1,7 @@
 /** The checks that `init` and `join` make before they write anything. */
 import { isIP, isIPv6 } from "node:net"
 
-import { isWildcard } from "@coterie/membership/hostPort"
+import { isWildcard } from "@coterie/membership/internal/hostPort"
 import { Effect, Predicate, type Schema } from "effect"
 
 import { type CliFailure, usageError } from "../../cli/exit.ts"

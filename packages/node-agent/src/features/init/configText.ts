@@ -1,5 +1,5 @@
 /** The text of one agent's configuration. */
-import { meshPeersMax } from "@coterie/membership/core/clusterLimits"
+import { meshPeersMax } from "@coterie/membership/internal/core/clusterLimits"
 import { Predicate, Redacted } from "effect"
 
 import type { AgentPlace } from "./core/agentPlaces.ts"

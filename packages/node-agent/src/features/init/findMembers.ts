@@ -1,6 +1,6 @@
 /** The members of an engine, each with the addresses that its agent needs. */
 import { fewOf } from "@coterie/election/rules"
-import { isLoopback, isWildcard } from "@coterie/membership/hostPort"
+import { isLoopback, isWildcard } from "@coterie/membership/internal/hostPort"
 import { Duration, Effect } from "effect"
 
 import { CliFailure, exitCode, refusedError } from "../../cli/exit.ts"

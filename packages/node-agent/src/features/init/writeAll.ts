@@ -3,7 +3,7 @@ import { lstat, open, rm } from "node:fs/promises"
 import { dirname } from "node:path"
 
 import { fewOf } from "@coterie/election/rules"
-import { makeFolder } from "@coterie/membership/replaceFile"
+import { makeFolder } from "@coterie/membership/internal/replaceFile"
 import { Effect } from "effect"
 
 import { CliFailure, exitCode, refusedError } from "../../cli/exit.ts"

@@ -1,5 +1,5 @@
 /** What `coterie jobs --json` prints. */
-import { JobStatus } from "@coterie/election/jobStatus"
+import { JobStatus } from "@coterie/election/internal/jobStatus"
 import { Schema } from "effect"
 
 /** The library's `JobStatus`, and what `--max-age` makes of it. */

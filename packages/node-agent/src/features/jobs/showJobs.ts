@@ -1,7 +1,7 @@
+import { checkLeadOptions } from "@coterie/election/internal/electionAt"
 /** `coterie jobs`. */
-import { type JobStatus, readJobStatus, storeToRead } from "@coterie/election/jobStatus"
-import { checkLeadOptions } from "@coterie/election/lead/electionAt"
-import { OptionInvalid } from "@coterie/membership/options"
+import { type JobStatus, readJobStatus, storeToRead } from "@coterie/election/internal/jobStatus"
+import { OptionInvalid } from "@coterie/membership/internal/options"
 import { Clock, Console, Duration, Effect, Option, References, Result, Schema } from "effect"
 
 import { CliFailure, exitCode, usageError } from "../../cli/exit.ts"

@@ -4,7 +4,7 @@
  */
 import { existsSync } from "node:fs"
 
-import { isKubernetes, kubernetesLease } from "@coterie/election/lead/openStore"
+import { isKubernetes, kubernetesLease } from "@coterie/election/internal/openStore"
 import { Duration, Effect, Option } from "effect"
 
 import { CliFailure, exitCode, usageError } from "../../cli/exit.ts"

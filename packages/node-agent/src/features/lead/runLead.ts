@@ -3,10 +3,10 @@ import { once } from "node:events"
 import { createServer } from "node:http"
 
 import { Election } from "@coterie/election"
-import { electionAt } from "@coterie/election/lead/electionAt"
-import { refuseShards } from "@coterie/election/lead/holderAddress"
-import { makeTickLease, type TickLease } from "@coterie/election/runTick"
-import { OptionInvalid } from "@coterie/membership/options"
+import { electionAt } from "@coterie/election/internal/electionAt"
+import { refuseShards } from "@coterie/election/internal/holderAddress"
+import { makeTickLease, type TickLease } from "@coterie/election/internal/runTick"
+import { OptionInvalid } from "@coterie/membership/internal/options"
 import {
   Console,
   Deferred,

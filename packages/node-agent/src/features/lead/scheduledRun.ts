@@ -1,7 +1,7 @@
 /** `--period` and `--now`: the start of this process is a tick of a scheduled job, as a call of `runOnce` is. */
 import { Election, type LeaderLease, LeaseStore } from "@coterie/election"
-import { makeTick } from "@coterie/election/runTick"
-import { type Ending, runTick, signed, type TickLease } from "@coterie/election/runTick"
+import { makeTick } from "@coterie/election/internal/runTick"
+import { type Ending, runTick, signed, type TickLease } from "@coterie/election/internal/runTick"
 import { type Duration, Effect, Option } from "effect"
 
 import { CliFailure, exitCode, usageError } from "../../cli/exit.ts"

@@ -11,7 +11,7 @@ import {
   PromiseStore,
   StoreNote
 } from "@coterie/election"
-import { isKubernetes, openStore } from "@coterie/election/lead/openStore"
+import { isKubernetes, openStore } from "@coterie/election/internal/openStore"
 import { Cause, Context, Effect, Layer, Option, Predicate, Schema } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"

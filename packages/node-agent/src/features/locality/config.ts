@@ -1,7 +1,7 @@
 /** The keys of `locality`. */
 import type { ConsensusGroups } from "@coterie/election"
 import type { LocalityOptionsInput, RttProbe } from "@coterie/locality"
-import { adjustableOptions } from "@coterie/locality/core/adjustableOptions"
+import { adjustableOptions } from "@coterie/locality/internal/core/adjustableOptions"
 import type { Layer } from "effect"
 
 import type { AgentFailed } from "../../AgentFailed.ts"

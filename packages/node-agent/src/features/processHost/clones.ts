@@ -21,7 +21,7 @@ import { hostname, networkInterfaces } from "node:os"
 import { join } from "node:path"
 
 import { Membership, monotonicMillis, PeerCall, PeerCalls, type Swim } from "@coterie/membership"
-import { formatHostPort, isWildcard } from "@coterie/membership/hostPort"
+import { formatHostPort, isWildcard } from "@coterie/membership/internal/hostPort"
 import { Effect, FiberSet, Random, Schedule, Schema, Stream } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"

@@ -1,7 +1,7 @@
 /** Turns a profile and a replica's tenancy into the command line of one start. */
 import { join } from "node:path"
 
-import { replaceFile } from "@coterie/membership/replaceFile"
+import { replaceFile } from "@coterie/membership/internal/replaceFile"
 import { Effect } from "effect"
 
 import { plainLines } from "../../config/files/readArmoured.ts"

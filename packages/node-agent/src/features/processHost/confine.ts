@@ -16,7 +16,7 @@ import { readFile, readlink, stat } from "node:fs/promises"
 import { isAbsolute, join, resolve } from "node:path"
 import { promisify } from "node:util"
 
-import { replaceFile } from "@coterie/membership/replaceFile"
+import { replaceFile } from "@coterie/membership/internal/replaceFile"
 import { Effect } from "effect"
 
 import { messageOf } from "../../runtime/engines/attempt.ts"

@@ -2,7 +2,7 @@
 import { createServer } from "node:net"
 
 import { monotonicMillis } from "@coterie/membership"
-import { formatHostPort } from "@coterie/membership/hostPort"
+import { formatHostPort } from "@coterie/membership/internal/hostPort"
 import type { ReplicaSpec } from "@coterie/rebalancer"
 import { Effect, FiberMap, Random, Scope, Semaphore } from "effect"
 

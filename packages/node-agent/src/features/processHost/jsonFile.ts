@@ -1,7 +1,7 @@
 /** The host's small files. */
 import { readFile } from "node:fs/promises"
 
-import { replaceFile } from "@coterie/membership/replaceFile"
+import { replaceFile } from "@coterie/membership/internal/replaceFile"
 import { Effect, type Schema } from "effect"
 
 import { ifMissing } from "../../runtime/engines/attempt.ts"

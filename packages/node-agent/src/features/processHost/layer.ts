@@ -4,7 +4,7 @@ import { resolve } from "node:path"
 
 import { applyRules } from "@coterie/election/rules"
 import { Membership } from "@coterie/membership"
-import { isWildcard } from "@coterie/membership/hostPort"
+import { isWildcard } from "@coterie/membership/internal/hostPort"
 import { type PortForwarder, type Replica, ReplicaHost } from "@coterie/rebalancer"
 import { Effect, FiberSet, Layer, Struct } from "effect"
 

@@ -6,7 +6,7 @@ import { readdir, rename, rm } from "node:fs/promises"
 import { basename, dirname, join } from "node:path"
 import { unescape } from "node:querystring"
 
-import { makeFolder, syncFolder } from "@coterie/membership/replaceFile"
+import { makeFolder, syncFolder } from "@coterie/membership/internal/replaceFile"
 import { Clock, Duration, Effect } from "effect"
 
 import { ifMissing } from "../../runtime/engines/attempt.ts"

@@ -3,7 +3,7 @@ import { mkdir, rm, stat } from "node:fs/promises"
 import { isIP } from "node:net"
 import { join } from "node:path"
 
-import { replaceFile, syncFolder } from "@coterie/membership/replaceFile"
+import { replaceFile, syncFolder } from "@coterie/membership/internal/replaceFile"
 import { Effect } from "effect"
 
 import { environment } from "../../cli/process/environment.ts"

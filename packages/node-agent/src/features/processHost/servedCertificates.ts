@@ -10,7 +10,7 @@ import { resolve } from "node:path"
 import { connect } from "node:tls"
 
 import { monotonicMillis } from "@coterie/membership"
-import { lookup } from "@coterie/membership/sharedLookup"
+import { lookup } from "@coterie/membership/internal/sharedLookup"
 import { Clock, Effect } from "effect"
 
 import { plainLines } from "../../config/files/readArmoured.ts"

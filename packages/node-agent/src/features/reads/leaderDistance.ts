@@ -1,7 +1,7 @@
 /** The round trip from this agent to a group's leader, measured when a probe asks for it. */
 import type { ConsensusGroups } from "@coterie/election"
-import { quantile } from "@coterie/locality/core/quantile"
-import { makeSteadyCache } from "@coterie/membership/steadyCache"
+import { quantile } from "@coterie/locality/internal/core/quantile"
+import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
 import { Duration, Effect } from "effect"
 
 /** The leader and the round trip to it, or why they are not known. */

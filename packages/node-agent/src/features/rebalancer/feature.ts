@@ -22,9 +22,7 @@ export const rebalancer = defineFeature({
   commands: [rebalanceCommand],
   status: [rebalancerStatus],
   rules: async () => (await import("./core/rules.ts")).shardRules,
-  layer: async (
-    config
-  ): Promise<Layer.Layer<never, AgentFailed, Overrides | Runtime | Workloads>> =>
+  layer: async (config): Promise<Layer.Layer<never, AgentFailed, Overrides | Runtime | Workloads>> =>
     config.rebalancer.enabled
       ? (await import("./layer.ts")).rebalancerLayer(config.rebalancer)
       : (await import("./offLayer.ts")).offLayer("the rebalancer is off; set rebalancer.enabled: true")

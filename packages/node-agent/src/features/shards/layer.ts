@@ -3,8 +3,8 @@ import { Election } from "@coterie/election"
 import { listed } from "@coterie/election/rules"
 import { PeerCalls } from "@coterie/membership"
 import { DirectoryUnavailable, ShardDirectory, type ShardSpace } from "@coterie/rebalancer"
-import { ShardsGroup } from "@coterie/rebalancer/api/ShardsApi"
 import { shardsHandlers } from "@coterie/rebalancer/api/shardsHandlers"
+import { ShardsGroup } from "@coterie/rebalancer/internal/ShardsApi"
 import { Context, Effect, Layer } from "effect"
 import { HttpApiMiddleware } from "effect/http-api"
 
@@ -27,8 +27,7 @@ export const shardsLayer = (config: ShardsConfig) =>
     Effect.gen(function* () {
       const directory = yield* openDirectory(config)
       if (directory !== undefined) yield* reportFailures(directory)
-      if (config.shards.readiness)
-        yield* (yield* Health).addReadinessCheck?.("shards", areReady(directory)) ?? Effect.void
+      if (config.shards.readiness) yield* (yield* Health).addReadinessCheck("shards", areReady(directory))
       const handlers = Layer.provide(shardsHandlers, [
         Layer.succeed(ShardDirectory, directory ?? noDirectory),
         HttpApiMiddleware.layerProblemDetails({ includeDetails: true })

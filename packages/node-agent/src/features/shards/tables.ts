@@ -1,5 +1,5 @@
 /** The shards of users' processes as tables for `coterie sql`. */
-import { ShardListReport, ShardsGroup } from "@coterie/rebalancer/api/ShardsApi"
+import { ShardListReport, ShardsGroup } from "@coterie/rebalancer/internal/ShardsApi"
 import { Effect, Schema } from "effect"
 
 import type { Agent } from "../../cli/client/askAgent.ts"

@@ -1,4 +1,7 @@
-/** The Valkey Cluster as `coterie engine` shows it and `status` judges it, with what only an agent knows: its drains and pins. */
+/**
+ * The Valkey Cluster as `coterie engine` shows it and `status` judges it, with what only an agent knows: its drains and
+ * pins.
+ */
 import { applyRules } from "@coterie/election/rules"
 import { clusterReading } from "@coterie/rebalancer/engine/valkey"
 import { Duration, Effect } from "effect"

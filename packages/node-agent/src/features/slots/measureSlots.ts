@@ -62,8 +62,8 @@ const measurePlan = Effect.fnUntraced(function* (
     snapshot: renameNodes(snapshot, names),
     plan: renamePlan(plan, names)
   }
-  const keysOnly = yield* cluster.keysOnly ?? Effect.succeed([])
-  const { unchecked = [], waits = [] } = (yield* Context.get(parts, SlotMover).readiness ?? Effect.undefined) ?? {}
+  const keysOnly = yield* cluster.keysOnly
+  const { unchecked, waits } = yield* Context.get(parts, SlotMover).readiness
   const notes = [...waits.filter(({ isEmpty }) => isEmpty).map(({ sentence }) => sentence), ...unchecked]
   return {
     plan: { ...planReport(planned), notes, obstacle: yield* cluster.obstacle },

@@ -1,5 +1,5 @@
 /** Starts the feature `ui`. */
-import { type PagePath, pagePaths } from "@coterie/rebalancer/servePage"
+import { type PagePath, pagePaths } from "@coterie/rebalancer/internal/servePage"
 import { Effect, Layer } from "effect"
 import { HttpRouter, type HttpServerRequest, HttpServerResponse } from "effect/http"
 

@@ -7,7 +7,7 @@ import { existsSync } from "node:fs"
 import { readFile } from "node:fs/promises"
 import { join } from "node:path"
 
-import { replaceFile } from "@coterie/membership/replaceFile"
+import { replaceFile } from "@coterie/membership/internal/replaceFile"
 import { Effect, Predicate, Schema, Semaphore, Stream, SubscriptionRef } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"

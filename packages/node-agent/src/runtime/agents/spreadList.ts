@@ -3,7 +3,7 @@
  * there is such a list, or an agent fails.
  */
 import { type CallFailed, Heartbeats, Membership, monotonicMillis, PeerCall, PeerCalls } from "@coterie/membership"
-import { logSeldom } from "@coterie/membership/logSeldom"
+import { logSeldom } from "@coterie/membership/internal/logSeldom"
 import { Effect, FiberMap, PubSub, Random, Schema, Stream } from "effect"
 
 import type { AgentFailed } from "../../AgentFailed.ts"
@@ -163,7 +163,7 @@ const followList = (agents: KeptAgents, heartbeats: Heartbeats["Service"]) =>
     Stream.filter(agents.changes, ({ list }) => list.version > 0),
     Effect.fnUntraced(function* ({ list: { peers, version }, votes }) {
       const { voters } = agents.config().election
-      yield* heartbeats.relist?.({ peers, voters }) ?? Effect.void
+      yield* heartbeats.relist({ peers, voters })
       const fields = { event: "agents.list", version, peers: peers.map(({ id }) => id), voters, votes }
       yield* Effect.logInfo("using a stored list of agents", fields)
     })

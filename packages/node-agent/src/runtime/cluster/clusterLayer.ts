@@ -38,7 +38,7 @@ export const clusterLayer = (config: RuntimeConfig, given: GivenTransports) =>
       const { interval } = config.membership
       yield* health.watchLoop({ name: "heartbeat", interval, counters: ["heartbeat_loop_iterations_total"] })
       if (swim !== undefined) yield* health.watchLoop(swimLoop)
-      yield* health.onDrain?.(announceDrain(membership)) ?? Effect.void
+      yield* health.onDrain(announceDrain(membership))
       return Context.add(Context.merge(services, reachability), PeerNetwork, {
         agents,
         agentsExchange,

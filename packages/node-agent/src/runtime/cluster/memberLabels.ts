@@ -1,6 +1,6 @@
 /** What an agent says of itself to the other members. */
 import type { Member, Membership, Metadata } from "@coterie/membership"
-import { labelsMax } from "@coterie/membership/core/clusterLimits"
+import { labelsMax } from "@coterie/membership/internal/core/clusterLimits"
 import { Effect, Semaphore } from "effect"
 
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"

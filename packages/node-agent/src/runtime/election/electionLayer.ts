@@ -1,6 +1,6 @@
 import { answerFollowers, campaign, Election, LeaderLease, makeClusterLeader } from "@coterie/election"
 import { Membership } from "@coterie/membership"
-import { keepRunning } from "@coterie/membership/keepRunning"
+import { keepRunning } from "@coterie/membership/internal/keepRunning"
 import { Context, Duration, Effect, Layer, Stream } from "effect"
 
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"

@@ -1,4 +1,4 @@
-/** A voter records that it has voted under the configured list: rule 6 of `@coterie/election/core/voterList`. */
+/** A voter records that it has voted under the configured list: rule 6 of `@coterie/election/internal/core/voterList`. */
 import { Election } from "@coterie/election"
 import { Effect, Layer, Schedule } from "effect"
 

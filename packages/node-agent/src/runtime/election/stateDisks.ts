@@ -6,7 +6,7 @@ import { rm } from "node:fs/promises"
 import { join } from "node:path"
 
 import { Membership, monotonicMillis, PeerCall } from "@coterie/membership"
-import { replaceFile } from "@coterie/membership/replaceFile"
+import { replaceFile } from "@coterie/membership/internal/replaceFile"
 import { Effect, Fiber, Schema } from "effect"
 
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"

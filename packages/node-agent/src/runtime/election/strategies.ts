@@ -14,7 +14,7 @@ import {
   VotersNote,
   watchConfigs
 } from "@coterie/election"
-import { configOf } from "@coterie/election/core/leasedQuorumState"
+import { configOf } from "@coterie/election/internal/core/leasedQuorumState"
 import { Heartbeats } from "@coterie/membership"
 import { Duration, Effect, Layer, Stream } from "effect"
 

@@ -2,7 +2,7 @@
 import type { Finding } from "@coterie/election"
 import { findingKey, shellLine } from "@coterie/election/rules"
 import { type CallFailed, type Member, Membership, monotonicMillis } from "@coterie/membership"
-import { makeSteadyCache } from "@coterie/membership/steadyCache"
+import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
 import { Effect, Hash, Latch } from "effect"
 
 import { noServer, serverLabel } from "../cluster/core/labels.ts"

@@ -2,7 +2,7 @@
 import { networkInterfaces } from "node:os"
 
 import type { EngineReading } from "@coterie/election"
-import { addressesOf } from "@coterie/membership/sharedLookup"
+import { addressesOf } from "@coterie/membership/internal/sharedLookup"
 import { Duration, Effect } from "effect"
 
 import { advertisedHost, isAddress, plainHost, withHostAddresses } from "./core/hosts.ts"

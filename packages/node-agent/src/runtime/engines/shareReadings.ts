@@ -1,7 +1,7 @@
 /** This agent's readings of its engines, and those of the other agents. */
 import { EngineReading, type InspectOptions } from "@coterie/election"
 import { monotonicMillis, PeerCall } from "@coterie/membership"
-import { makeSteadyCache } from "@coterie/membership/steadyCache"
+import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
 import { Cause, Duration, Effect, Schema, Semaphore } from "effect"
 
 import { PeerNetwork } from "../cluster/PeerNetwork.ts"

@@ -43,7 +43,7 @@ const makeProbes = Effect.gen(function* () {
       { name: "not-draining", ok: drain._tag === "Serving" },
       { name: "alive", ok: members.some(({ id, state }) => id === membership.self && state === "alive") },
       ...(isUnlisted(agents) ? [{ name: "listed", ok: false }] : []),
-      ...(health.readiness === undefined ? [] : yield* health.readiness)
+      ...(yield* health.readiness)
     ]
     if (started.status !== "ok") return { ...started, checks }
     return drain._tag === "Serving" ? failedUnless(checks) : { status: "draining" as const, checks }

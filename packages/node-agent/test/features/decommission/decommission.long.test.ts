@@ -46,7 +46,7 @@ describe("coterie decommission", () => {
         yield* eventually(check, (said) => said.startsWith("0: "))
         assert.match(yield* n2.run("decommission n2"), /^0: [^]*n2 is decommissioned$/)
         assert.match(yield* n1.run("shards"), /\nn1 +active +4 /)
-        assert.strictEqual(yield* n2.health.stopRequested ?? Effect.undefined, "decommissioned")
+        assert.strictEqual(yield* n2.health.stopRequested, "decommissioned")
         assert.match(yield* n1.run("decommission n2 --cancel"), /^5: .*is done; coterie recommission n2/)
 
         yield* n1.run("undrain n2")

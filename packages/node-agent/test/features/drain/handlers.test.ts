@@ -4,9 +4,9 @@ import { ShardKind } from "@coterie/rebalancer"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Schedule } from "effect"
 
-import { AgentServices } from "../../builtInAgent.ts"
 import type { NodeDrainReport, OverridesReport } from "../../../src/features/drain/responses.ts"
 import { withAgent } from "../../api/withAgent.ts"
+import { AgentServices } from "../../builtInAgent.ts"
 
 const json = (method: string, body?: unknown): RequestInit => ({
   method,
@@ -45,14 +45,16 @@ describe("steering the cluster", () => {
       Effect.gen(function* () {
         const { election, membership, reachability } = yield* AgentServices
         if (election === undefined) return assert.fail("no election")
-        yield* ShardKind.make({ name: "rooms", shards: 4 }).layer({ run: () => Effect.never }).pipe(
-          Layer.provide([
-            Layer.succeed(Election, election),
-            Layer.succeed(Membership, membership),
-            Layer.succeed(PeerCalls, reachability.calls)
-          ]),
-          Layer.build
-        )
+        yield* ShardKind.make({ name: "rooms", shards: 4 })
+          .layer({ run: () => Effect.never })
+          .pipe(
+            Layer.provide([
+              Layer.succeed(Election, election),
+              Layer.succeed(Membership, membership),
+              Layer.succeed(PeerCalls, reachability.calls)
+            ]),
+            Layer.build
+          )
         yield* send("/v1/members/n1/drain").pipe(
           Effect.map(({ body }) => (body as NodeDrainReport).holds.find(({ kind }) => kind === "shards")),
           Effect.repeat({

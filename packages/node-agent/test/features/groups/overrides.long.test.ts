@@ -4,11 +4,11 @@ import { withVirtualTime } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Context, Effect, Exit, Layer, References } from "effect"
 
-import { AgentServices } from "../../builtInAgent.ts"
 import { ApiServer } from "../../../src/api/ApiServer.ts"
 import type { CliFailure } from "../../../src/cli/exit.ts"
 import { newSwimKey } from "../../../src/config/sections/swimKey.ts"
 import { Health } from "../../../src/Health.ts"
+import { AgentServices } from "../../builtInAgent.ts"
 import { type Ran, runCommand } from "../../cli/localityFleet.ts"
 import { eventually, makeSwimFleet, stopTogether } from "../../swimFleet.ts"
 

@@ -2,14 +2,14 @@
 import { Election } from "@coterie/election"
 import { Membership, PeerCalls } from "@coterie/membership"
 import { ShardKind } from "@coterie/rebalancer"
-import { ShardReport } from "@coterie/rebalancer/api/ShardsApi"
+import { ShardReport } from "@coterie/rebalancer/internal/ShardsApi"
 import { withVirtualTime } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Context, Effect, Exit, Layer, References, Schema } from "effect"
 
-import { AgentServices } from "../../builtInAgent.ts"
 import { ApiServer } from "../../../src/api/ApiServer.ts"
 import { newSwimKey } from "../../../src/config/sections/swimKey.ts"
+import { AgentServices } from "../../builtInAgent.ts"
 import { runCommand } from "../../cli/localityFleet.ts"
 import { eventually, makeSwimFleet } from "../../swimFleet.ts"
 
@@ -38,7 +38,10 @@ const startPrograms = Effect.gen(function* () {
       Layer.succeed(Membership, membership),
       Layer.succeed(PeerCalls, reachability.calls)
     )
-    const rooms = ShardKind.make({ name: "rooms", shards: 4 }).layer({ interval: "100 millis", run: () => Effect.never })
+    const rooms = ShardKind.make({ name: "rooms", shards: 4 }).layer({
+      interval: "100 millis",
+      run: () => Effect.never
+    })
     yield* Layer.build(Layer.provide(rooms, clusterServices))
   }
   const run = (node: string, ...args: ReadonlyArray<string>) =>

@@ -9,10 +9,10 @@ import { makeSwimMemoryNetwork } from "@coterie/membership/testing"
 import { assert, it } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, References, Scope } from "effect"
 
-import { AgentServices, builtInAgent } from "../../builtInAgent.ts"
-import { configFrom } from "../../AgentConfig.ts"
 import { ApiServer } from "../../../src/api/ApiServer.ts"
 import { newSwimKey } from "../../../src/config/sections/swimKey.ts"
+import { configFrom } from "../../AgentConfig.ts"
+import { AgentServices, builtInAgent } from "../../builtInAgent.ts"
 import { eventually } from "../../swimFleet.ts"
 import { temporaryFolder } from "../../temporaryFolder.ts"
 

@@ -1,5 +1,5 @@
 import { LeaseElection, LeaseStore } from "@coterie/election"
-import { makeTickLease } from "@coterie/election/runTick"
+import { makeTickLease } from "@coterie/election/internal/runTick"
 import { assert, it } from "@effect/vitest"
 import { Duration, Effect, Fiber, Layer, References } from "effect"
 import { TestClock } from "effect/testing"

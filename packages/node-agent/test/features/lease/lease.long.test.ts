@@ -5,11 +5,11 @@ import { freePorts, withVirtualTime } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, References, Scope } from "effect"
 
-import { AgentServices, builtInAgent } from "../../builtInAgent.ts"
-import { configFrom } from "../../AgentConfig.ts"
 import { ApiServer } from "../../../src/api/ApiServer.ts"
 import { newSwimKey } from "../../../src/config/sections/swimKey.ts"
 import { Health } from "../../../src/Health.ts"
+import { configFrom } from "../../AgentConfig.ts"
+import { AgentServices, builtInAgent } from "../../builtInAgent.ts"
 import { runCommand } from "../../cli/localityFleet.ts"
 import { eventually } from "../../swimFleet.ts"
 import { temporaryFolder } from "../../temporaryFolder.ts"
@@ -100,7 +100,7 @@ describe("election.strategy: store", () => {
       assert.strictEqual(yield* leaderAmong([first, ...rest]), first)
 
       assert.include(yield* first.run(`decommission ${first.id}`), `${first.id} is decommissioned`)
-      yield* first.health.stopRequested ?? Effect.void
+      yield* first.health.stopRequested
       yield* first.stop
       const next = yield* leaderAmong(rest)
       assert.include(yield* next.run("drain"), `drained: ${[drained, first.id].toSorted().join(", ")}`)

@@ -4,9 +4,9 @@ import { ShardKind, ShardLease } from "@coterie/rebalancer"
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, Exit, Layer, Runtime, Schedule } from "effect"
 
-import { AgentServices } from "../../builtInAgent.ts"
 import { describeCollecting, describeMissing } from "../../../src/features/shards/cli/shards.ts"
 import { withAgent } from "../../api/withAgent.ts"
+import { AgentServices } from "../../builtInAgent.ts"
 import { runCommand } from "../../cli/localityFleet.ts"
 
 const Rooms = ShardKind.make({ name: "rooms", shards: 4 })

@@ -1,10 +1,10 @@
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 
-import { AgentServices } from "../../builtInAgent.ts"
 import { noServer, serverLabel } from "../../../src/runtime/cluster/core/labels.ts"
 import { setLabel } from "../../../src/runtime/cluster/memberLabels.ts"
 import { withAgent } from "../../api/withAgent.ts"
+import { AgentServices } from "../../builtInAgent.ts"
 import { temporaryFolder } from "../../temporaryFolder.ts"
 
 for (const [colocated, expected] of [

@@ -1,10 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Logger } from "effect"
 
-import { AgentServices } from "../../builtInAgent.ts"
 import { newSwimKey } from "../../../src/config/sections/swimKey.ts"
 import type { Status } from "../../../src/runtime/status/Status.ts"
 import { findTroubles } from "../../builtIn.ts"
+import { AgentServices } from "../../builtInAgent.ts"
 import { eventually, makeSwimFleet } from "../../swimFleet.ts"
 
 /** Starts agents that have one key each. */

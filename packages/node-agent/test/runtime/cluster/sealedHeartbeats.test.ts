@@ -2,11 +2,11 @@ import { freePorts, withVirtualTime } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, References } from "effect"
 
-import { AgentServices, builtInAgent } from "../../builtInAgent.ts"
-import { configFrom } from "../../AgentConfig.ts"
 import { ApiServer } from "../../../src/api/ApiServer.ts"
 import { newSwimKey } from "../../../src/config/sections/swimKey.ts"
+import { configFrom } from "../../AgentConfig.ts"
 import { findTroubles } from "../../builtIn.ts"
+import { AgentServices, builtInAgent } from "../../builtInAgent.ts"
 import { eventually } from "../../swimFleet.ts"
 import { temporaryFolder } from "../../temporaryFolder.ts"
 

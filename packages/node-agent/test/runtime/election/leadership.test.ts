@@ -1,9 +1,9 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
+import { type Answer, withAgent } from "../../api/withAgent.ts"
 import { AgentServices } from "../../builtInAgent.ts"
 import { temporaryFolder } from "../../temporaryFolder.ts"
-import { type Answer, withAgent } from "../../api/withAgent.ts"
 
 type Send = (path: string, init?: RequestInit) => Effect.Effect<Answer>
 

@@ -2,10 +2,10 @@ import { Membership } from "@coterie/membership"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, References, Scope } from "effect"
 
-import { AgentServices } from "../../builtInAgent.ts"
 import { newSwimKey } from "../../../src/config/sections/swimKey.ts"
 import { PeerNetwork } from "../../../src/runtime/cluster/PeerNetwork.ts"
 import { quorumNow } from "../../../src/runtime/election/quorumNow.ts"
+import { AgentServices } from "../../builtInAgent.ts"
 import { eventually, makeSwimFleet } from "../../swimFleet.ts"
 
 describe("the quorum of the agents", () => {

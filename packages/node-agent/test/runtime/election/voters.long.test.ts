@@ -3,8 +3,8 @@ import { withVirtualTime } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, Logger } from "effect"
 
-import { AgentServices, builtInAgent } from "../../builtInAgent.ts"
 import { configFrom } from "../../AgentConfig.ts"
+import { AgentServices, builtInAgent } from "../../builtInAgent.ts"
 import { eventually, makeSwimFleet } from "../../swimFleet.ts"
 import { temporaryFolder } from "../../temporaryFolder.ts"
 

@@ -5,16 +5,16 @@ import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Fiber, Layer, Metric, References } from "effect"
 import { TestClock } from "effect/testing"
 
-import { builtInAgent } from "../../builtInAgent.ts"
 import { okToStopReport } from "../../../src/features/okToStop/layer.ts"
 import { readNodes } from "../../../src/features/restart/readNodes.ts"
-import { configFrom } from "../../AgentConfig.ts"
 import { diagnose } from "../../../src/runtime/engines/core/diagnose.ts"
 import { mergeReadings, withUncheckedMembers } from "../../../src/runtime/engines/core/mergeReadings.ts"
 import { EngineHealth } from "../../../src/runtime/engines/EngineHealth.ts"
 import { EventLog } from "../../../src/runtime/events/EventLog.ts"
 import { statusReport } from "../../../src/runtime/status/handlers.ts"
 import { Status } from "../../../src/runtime/status/Status.ts"
+import { configFrom } from "../../AgentConfig.ts"
+import { builtInAgent } from "../../builtInAgent.ts"
 
 const names = ["m1", "m2", "m3"]
 const refused = { cause: "refused", detail: "ECONNREFUSED" } as const

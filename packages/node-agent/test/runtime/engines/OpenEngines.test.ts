@@ -1,10 +1,10 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
-import { configFrom } from "../../AgentConfig.ts"
 import { groups as groupsFeature } from "../../../src/features/groups/feature.ts"
 import { startCluster } from "../../../src/runtime/cluster/startCluster.ts"
 import { openEngines } from "../../../src/runtime/engines/OpenEngines.ts"
+import { configFrom } from "../../AgentConfig.ts"
 
 const kinds = groupsFeature.engines ?? {}
 

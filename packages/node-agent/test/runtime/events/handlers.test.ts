@@ -3,9 +3,9 @@ import { Effect, Stream } from "effect"
 import { FetchHttpClient, HttpClient, HttpClientRequest } from "effect/http"
 import { HttpApiClient } from "effect/http-api"
 
-import { AgentServices } from "../../builtInAgent.ts"
 import { AgentApi } from "../../../src/AgentApi.ts"
 import { withAgent } from "../../api/withAgent.ts"
+import { AgentServices } from "../../builtInAgent.ts"
 
 const leaderIs = (leader: string) =>
   Effect.flatMap(AgentServices, ({ events }) => events.record({ _tag: "leader", leader, term: 1 }))

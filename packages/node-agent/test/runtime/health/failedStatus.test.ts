@@ -12,7 +12,7 @@ it.live("a status of failed says why", () =>
       membership: { mode: "swim", plaintext: true },
       election: { strategy: "none" }
     })
-    yield* Context.get(agent, Health).noteDeadLoop?.(Cause.die("bug")) ?? Effect.void
+    yield* Context.get(agent, Health).noteDeadLoop(Cause.die("bug"))
     const { problems, status } = yield* Effect.promise(
       async () =>
         (await fetch(`${Context.get(agent, ApiServer).url}/v1/status`)).json() as Promise<{

@@ -1,8 +1,8 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect } from "effect"
 
-import { configFrom } from "../../AgentConfig.ts"
 import { jsonLogs } from "../../../src/runtime/logging/jsonLogs.ts"
+import { configFrom } from "../../AgentConfig.ts"
 
 /** Runs the effect with logs of the given level and returns the lines as objects. */
 const linesOf = (level: "info" | "debug", effect: Effect.Effect<unknown>) =>

@@ -1,6 +1,6 @@
 /** The connections to servers and to Sentinels, which may each have their own credentials. */
-import { describeRedisError } from "@coterie/election/describeRedisError"
-import { connectToRedis } from "@coterie/election/redisConnection"
+import { describeRedisError } from "@coterie/election/internal/describeRedisError"
+import { connectToRedis } from "@coterie/election/internal/redisConnection"
 import { Effect, Struct } from "effect"
 
 import { readInfo, textOf } from "../valkey/core/replies.ts"

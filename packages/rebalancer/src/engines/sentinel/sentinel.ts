@@ -3,7 +3,7 @@
  * watch. It reads them, and hands a primary over without losing an acknowledged write. docs/operators/sentinel.md lists
  * the permissions that this needs.
  */
-import { checkLayerOptions } from "@coterie/membership/options"
+import { checkLayerOptions } from "@coterie/membership/internal/options"
 import { Duration, Effect, type Scope } from "effect"
 
 import { lookTwice } from "../valkey/inspectCluster.ts"

@@ -63,9 +63,7 @@ export class SlotMover extends Context.Service<
     readonly largeKeySlots: Effect.Effect<ReadonlyArray<{ readonly first: number; readonly last: number }>>
     /** A slot that another tool left open, with the remedy; undefined when there is none. */
     readonly openSlots: Effect.Effect<string | undefined, ClusterUnreachable>
-    /**
-     * Which primaries get no slots, because they could not serve them as their source does.
-     */
+    /** Which primaries get no slots, because they could not serve them as their source does. */
     readonly readiness: Effect.Effect<Readiness, ClusterUnreachable>
     /**
      * Why these shards cannot give all their slots away, such as the bytes that are missing; undefined when the others

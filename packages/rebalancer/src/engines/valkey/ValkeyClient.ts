@@ -2,7 +2,7 @@
  * Sends single commands to single servers, each over one connection that is opened when first used and replaced when it
  * broke or the credentials changed.
  */
-import { connectToRedis, type RedisConnection, type RedisSettings } from "@coterie/election/redisConnection"
+import { connectToRedis, type RedisConnection, type RedisSettings } from "@coterie/election/internal/redisConnection"
 import { Duration, Effect, Equal, Redacted, Schema, type Scope } from "effect"
 
 import { endpointOf } from "./core/replies.ts"

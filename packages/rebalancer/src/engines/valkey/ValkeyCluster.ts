@@ -48,9 +48,7 @@ export class ValkeyCluster extends Context.Service<
     commands(moves: ReadonlyArray<PlannedMove>): Effect.Effect<ReadonlyArray<string>, ClusterUnreachable>
     /** Addresses of the primaries that counted only keys by slot at the last reading. */
     readonly keysOnly: Effect.Effect<ReadonlyArray<string>>
-    /**
-     * Addresses of the primaries that were too old to count load by slot at the last reading.
-     */
+    /** Addresses of the primaries that were too old to count load by slot at the last reading. */
     readonly nodeLoadsOnly: Effect.Effect<ReadonlyArray<string>>
     /** What happens while slots move, from now on; a reader that is 1000 events behind loses the oldest. */
     readonly events: Stream.Stream<ValkeyEvent>

@@ -1,7 +1,7 @@
 /** The options of the Valkey engine: one schema holds the defaults and the ranges. */
-import { EngineTls } from "@coterie/election/redisConnection"
-import { parseHostPort } from "@coterie/membership/hostPort"
-import { duration, timeProblem, withDefault, wrongOption } from "@coterie/membership/options"
+import { EngineTls } from "@coterie/election/internal/redisConnection"
+import { parseHostPort } from "@coterie/membership/internal/hostPort"
+import { duration, timeProblem, withDefault, wrongOption } from "@coterie/membership/internal/options"
 import { Duration, Schema } from "effect"
 
 /** `host:port`, or the absolute path of a Unix socket. An IPv6 host stands in brackets. */

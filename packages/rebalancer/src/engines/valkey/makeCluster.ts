@@ -1,5 +1,5 @@
 /** What the ports of a cluster share: connections, the way to see the whole cluster, and its events. */
-import { checkOptions } from "@coterie/membership/options"
+import { checkOptions } from "@coterie/membership/internal/options"
 import { Effect, PubSub, type Scope, Stream } from "effect"
 
 import type { PlannedMove } from "../../sweep/MigrationDispatcher.ts"

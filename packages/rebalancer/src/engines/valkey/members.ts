@@ -5,7 +5,7 @@
  * The user needs `+info +cluster|shards +cluster|nodes +cluster|failover +cluster|reset +cluster|forget`, and
  * `+acl|dryrun` for `checkRights`. With `min-replicas-to-write`, it also needs `+config|get`.
  */
-import { checkLayerOptions } from "@coterie/membership/options"
+import { checkLayerOptions } from "@coterie/membership/internal/options"
 import { Effect, type Scope } from "effect"
 
 import { checkRights, type Precheck } from "./checkRights.ts"

@@ -2,7 +2,7 @@
 import { connect } from "node:net"
 
 import { type SilenceCause, silenceOf } from "@coterie/election"
-import { lookup } from "@coterie/membership/sharedLookup"
+import { lookup } from "@coterie/membership/internal/sharedLookup"
 import { Effect } from "effect"
 
 import { endpointOf } from "./core/replies.ts"

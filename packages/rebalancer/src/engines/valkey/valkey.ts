@@ -12,7 +12,7 @@
  * `enableSlotStats`, and `+cluster|failover` for `ValkeyFailover`. With `+function|list` it compares the code of
  * function libraries, and without it their number.
  */
-import { checkLayerOptions } from "@coterie/membership/options"
+import { checkLayerOptions } from "@coterie/membership/internal/options"
 import { Context, Effect, Layer, Semaphore } from "effect"
 
 import { ElectionGate } from "../../sweep/ElectionGate.ts"

@@ -16,8 +16,8 @@
  * `connectionPool.ts` and `messageCalls.ts` turn network failures into them.
  */
 import { monotonicMillisOf, type NodeId } from "@coterie/membership"
-import { type Alarm, makeAlarm } from "@coterie/membership/alarm"
-import { keepRunning } from "@coterie/membership/keepRunning"
+import { type Alarm, makeAlarm } from "@coterie/membership/internal/alarm"
+import { keepRunning } from "@coterie/membership/internal/keepRunning"
 import { Clock, Context, Duration, Effect, Latch, Metric, Result, type Schema, type Tracer } from "effect"
 
 import { shardOfKey } from "../core/shardOfKey.ts"

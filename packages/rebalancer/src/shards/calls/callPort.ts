@@ -5,7 +5,7 @@
  * A connection carries only the calls of shards whose membership has the key that the connection was opened under.
  */
 import type { NodeId, PeerStreams } from "@coterie/membership"
-import { closingTimeout } from "@coterie/membership/closingTimeout"
+import { closingTimeout } from "@coterie/membership/internal/closingTimeout"
 import { Clock, Effect, Latch, Scope } from "effect"
 
 import { type Attempt, notMine, refuse, type Send } from "./Attempt.ts"

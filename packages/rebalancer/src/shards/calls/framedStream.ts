@@ -5,7 +5,7 @@
 import { nextTick } from "node:process"
 import type { Duplex } from "node:stream"
 
-import { makeAlarm } from "@coterie/membership/alarm"
+import { makeAlarm } from "@coterie/membership/internal/alarm"
 import type { Clock } from "effect"
 
 import type { Peer } from "./Channel.ts"

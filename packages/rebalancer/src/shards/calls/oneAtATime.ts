@@ -2,7 +2,7 @@
 import { setImmediate } from "node:timers"
 
 import { monotonicMillisOf } from "@coterie/membership"
-import { makeAlarm } from "@coterie/membership/alarm"
+import { makeAlarm } from "@coterie/membership/internal/alarm"
 
 import { type NoAnswer, notMine } from "./Attempt.ts"
 import { switchAccount } from "./computeTime.ts"

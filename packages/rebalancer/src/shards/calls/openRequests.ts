@@ -2,7 +2,7 @@
  * What calls and reads have in common at the caller: the checks of key and timeout, the limit, and the wait for open
  * requests at a stop.
  */
-import { readTime, type TimeInput } from "@coterie/membership/options"
+import { readTime, type TimeInput } from "@coterie/membership/internal/options"
 import { Duration, Effect, Latch, Option } from "effect"
 
 import { shardOfKey } from "../core/shardOfKey.ts"

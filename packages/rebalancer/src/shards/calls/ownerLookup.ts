@@ -1,6 +1,6 @@
 /** Finds the owner of a shard in the copy of this process, with the address where it is reached. */
 import { Membership, type NodeId } from "@coterie/membership"
-import { keepRunning } from "@coterie/membership/keepRunning"
+import { keepRunning } from "@coterie/membership/internal/keepRunning"
 import { Effect, Stream } from "effect"
 
 import { ownerOf, type OwnerTable } from "../core/ownerTable.ts"

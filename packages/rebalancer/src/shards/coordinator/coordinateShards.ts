@@ -4,10 +4,10 @@
  * The core makes all decisions. This shell sends a decision only if the lease is still valid afterwards.
  */
 import type { LeaderLease } from "@coterie/election"
-import { runName } from "@coterie/election/core/memberRuns"
-import { driveCore, leaseClock } from "@coterie/election/driveCore"
+import { runName } from "@coterie/election/internal/core/incarnations"
+import { driveCore, leaseClock } from "@coterie/election/internal/driveCore"
 import { Membership, type NodeId } from "@coterie/membership"
-import { keepRunning, reportDefect } from "@coterie/membership/keepRunning"
+import { keepRunning, reportDefect } from "@coterie/membership/internal/keepRunning"
 import { Clock, Deferred, Effect, Exit, Option, Random, Scope, Stream } from "effect"
 
 import { Decisions } from "../../overrides/Decisions.ts"

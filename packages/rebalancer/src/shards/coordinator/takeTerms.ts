@@ -6,8 +6,8 @@
  * that is over.
  */
 import { Election, LeaderLease, LeadershipLost } from "@coterie/election"
-import { leaseClock } from "@coterie/election/driveCore"
-import { keepRunning } from "@coterie/membership/keepRunning"
+import { leaseClock } from "@coterie/election/internal/driveCore"
+import { keepRunning } from "@coterie/membership/internal/keepRunning"
 import { Duration, Effect, Schema, type Scope } from "effect"
 
 /** A term in which this node coordinates. */

@@ -251,4 +251,3 @@ export interface Ask {
    */
   readonly by?: string
 }
-

@@ -5,10 +5,10 @@
  * renewals.
  */
 import { leaseTimeReader } from "@coterie/election"
-import { type CoreDriver, driveCore } from "@coterie/election/driveCore"
+import { type CoreDriver, driveCore } from "@coterie/election/internal/driveCore"
 import type { NodeId } from "@coterie/membership"
-import { keepRunning } from "@coterie/membership/keepRunning"
-import { logSeldom } from "@coterie/membership/logSeldom"
+import { keepRunning } from "@coterie/membership/internal/keepRunning"
+import { logSeldom } from "@coterie/membership/internal/logSeldom"
 import { Effect, Latch, type Scope, Stream } from "effect"
 
 import type { Answer, RefusalReason, Renewal } from "../core/messages.ts"

@@ -2,7 +2,7 @@
  * How a process stops running shards: gently while others can take them, and at once when nobody can. Every wait here
  * has a limit.
  */
-import { closingTimeout } from "@coterie/membership/closingTimeout"
+import { closingTimeout } from "@coterie/membership/internal/closingTimeout"
 import { Duration, Effect, Option } from "effect"
 
 import type { ShardHost } from "./hostShards.ts"

@@ -2,7 +2,7 @@
  * Where one shard's calls, streams and connections are handled while this process owns it. Each attempt gets one reply,
  * and runs the handler at most once.
  */
-import { type Alarm, makeAlarm } from "@coterie/membership/alarm"
+import { type Alarm, makeAlarm } from "@coterie/membership/internal/alarm"
 import { Cause, type Clock, Context, Effect, Latch, type Scope } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
 

@@ -1,5 +1,5 @@
 /** A misspelt option of a kind would leave its messages unchecked, so it is refused. */
-import { checkOptions, OptionInvalid } from "@coterie/membership/options"
+import { checkOptions, OptionInvalid } from "@coterie/membership/internal/options"
 import { Effect, Predicate, Schema } from "effect"
 
 import { shardSetOptions } from "../model/ShardsOptions.ts"

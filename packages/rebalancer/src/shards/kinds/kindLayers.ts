@@ -8,12 +8,12 @@
  * their caller would be gone while rooms still handle calls. So every kind hands its shards over, and only then do
  * their calls end. In the last process, the running calls of all kinds end before any shard stops.
  */
-import { OptionInvalid } from "@coterie/membership/options"
+import { OptionInvalid } from "@coterie/membership/internal/options"
 import { Context, Deferred, Effect, Latch, Layer, type Scope } from "effect"
 
 import type { HandlerTotal, StopGroup } from "../host/runningHandlers.ts"
-import { deferredShards } from "../node/deferredShards.ts"
 import type { ShardsService } from "../model/ShardsService.ts"
+import { deferredShards } from "../node/deferredShards.ts"
 
 /** Shards that have been built. */
 interface Started {

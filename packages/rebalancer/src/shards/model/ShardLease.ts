@@ -4,7 +4,7 @@
  * Work is interrupted when its shard leaves, but a process that was paused notices that late. So call `check` right
  * before an action that only the owner may take, and pass `token` to the resource so that it can reject late writes.
  */
-import { Context, type Duration, Effect, Schema, type Scope, type Stream } from "effect"
+import { Context, type Duration, type Effect, Schema, type Scope, type Stream } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
 
 import type { ShardQuestion, ShardSubscription } from "./ShardQuestion.ts"
@@ -56,9 +56,9 @@ export class ShardLease extends Context.Service<
     /** How long this ownership lasts unless it is renewed: zero once it ended. */
     readonly remaining: Effect.Effect<Duration.Duration>
     /**
-     * What a kind's `answer` builds on: handles this shard's calls, unchecked, until the scope closes. Before the shard leaves, requests in progress
-     * are completed, and later ones wait for the next owner. A shard has one handler: the latest one registered. The
-     * handler is interrupted when its caller gives up.
+     * What a kind's `answer` builds on: handles this shard's calls, unchecked, until the scope closes. Before the shard
+     * leaves, requests in progress are completed, and later ones wait for the next owner. A shard has one handler: the
+     * latest one registered. The handler is interrupted when its caller gives up.
      */
     answer<R>(
       handler: (asked: ShardQuestion) => Effect.Effect<unknown, unknown, R>,
@@ -77,7 +77,5 @@ export class ShardLease extends Context.Service<
    * Returns when the shard begins to leave, before its calls are waited for. A handler that waits for news should
    * respond then.
    */
-  static readonly leaving: Effect.Effect<void, never, ShardLease> = ShardLease.use(
-    (lease) => lease.leaving
-  )
+  static readonly leaving: Effect.Effect<void, never, ShardLease> = ShardLease.use((lease) => lease.leaving)
 }

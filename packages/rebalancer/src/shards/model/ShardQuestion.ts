@@ -1,6 +1,6 @@
 /** The request that a call or a subscription sends to the owner of a key. */
 import type { NodeId } from "@coterie/membership"
-import type { TimeInput } from "@coterie/membership/options"
+import type { TimeInput } from "@coterie/membership/internal/options"
 import type { Schema } from "effect"
 
 /** A request as its caller sent it. */

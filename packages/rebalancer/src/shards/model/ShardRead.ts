@@ -1,7 +1,7 @@
 /** The options, result and errors of a read at a copy of a shard's state. */
 import type { ReadLevel } from "@coterie/election"
 import type { NodeId } from "@coterie/membership"
-import type { TimeInput } from "@coterie/membership/options"
+import type { TimeInput } from "@coterie/membership/internal/options"
 import { Schema } from "effect"
 
 /** How fresh the result must be, and how long the read may take. */

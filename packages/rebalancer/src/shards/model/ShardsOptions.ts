@@ -1,5 +1,5 @@
 /** The options of shards: one schema holds the defaults and the ranges. */
-import { duration, Time, timeProblem, withDefault } from "@coterie/membership/options"
+import { duration, Time, timeProblem, withDefault } from "@coterie/membership/internal/options"
 import { Schema } from "effect"
 
 /** What the shards are called, and how many there are. */

@@ -1,6 +1,6 @@
 /** The shards of one name, without types for their messages. Kinds and `runShards` build on this. */
 import type { NodeId } from "@coterie/membership"
-import type { TimeInput } from "@coterie/membership/options"
+import type { TimeInput } from "@coterie/membership/internal/options"
 import type { Effect, Schema, Stream } from "effect"
 
 import type { ShardCallFailed } from "./ShardCallFailed.ts"

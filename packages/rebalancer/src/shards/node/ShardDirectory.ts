@@ -6,7 +6,7 @@
  */
 import type { Election } from "@coterie/election"
 import type { Membership, PeerCalls } from "@coterie/membership"
-import type { TimeInput } from "@coterie/membership/options"
+import type { TimeInput } from "@coterie/membership/internal/options"
 import { Context, type Effect, Layer } from "effect"
 
 import type {

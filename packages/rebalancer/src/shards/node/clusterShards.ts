@@ -1,8 +1,8 @@
 /** The shards of a cluster. */
 import { Election } from "@coterie/election"
 import { Membership } from "@coterie/membership"
-import { keepRunning } from "@coterie/membership/keepRunning"
-import { checkLayerOptions } from "@coterie/membership/options"
+import { keepRunning } from "@coterie/membership/internal/keepRunning"
+import { checkLayerOptions } from "@coterie/membership/internal/options"
 import { Context, Deferred, Duration, Effect, Layer, Option, Scope, Struct } from "effect"
 
 import { notMine, refuse, type Send } from "../calls/Attempt.ts"

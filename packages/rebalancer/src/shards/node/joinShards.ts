@@ -3,8 +3,8 @@
  * of the others.
  */
 import { Election } from "@coterie/election"
-import { runName } from "@coterie/election/core/memberRuns"
-import { keepRunning } from "@coterie/membership/keepRunning"
+import { runName } from "@coterie/election/internal/core/incarnations"
+import { keepRunning } from "@coterie/membership/internal/keepRunning"
 import { Clock, Duration, Effect, Option, Random, Stream } from "effect"
 
 import { Planner } from "../../Planner.ts"

@@ -1,6 +1,6 @@
 /** Shards without a cluster: this process owns them all. */
-import { closingTimeout } from "@coterie/membership/closingTimeout"
-import { checkLayerOptions } from "@coterie/membership/options"
+import { closingTimeout } from "@coterie/membership/internal/closingTimeout"
+import { checkLayerOptions } from "@coterie/membership/internal/options"
 import { Duration, Effect, Schema, SubscriptionRef } from "effect"
 
 import { effectCall, makeCaller } from "../calls/callOwner.ts"
@@ -9,11 +9,11 @@ import { shardOfKey } from "../core/shardOfKey.ts"
 import { handOverTime } from "../host/leaveShards.ts"
 import type { StopGroup } from "../host/runningHandlers.ts"
 import { shardSetOptions } from "../model/ShardsOptions.ts"
+import type { ShardsService } from "../model/ShardsService.ts"
 import { ShardsStopped } from "../model/ShardsStopped.ts"
 import { deliverReads, type ShardCode, soleHost } from "../standbys/hostWork.ts"
 import { effectRead, makeReader } from "../standbys/readCopies.ts"
 import { effectSubscribe } from "../streams/subscribe.ts"
-import type { ShardsService } from "../model/ShardsService.ts"
 import { watchStarts } from "./watchStarts.ts"
 
 const LocalOptions = Schema.Struct(shardSetOptions)

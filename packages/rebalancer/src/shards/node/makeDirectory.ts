@@ -1,5 +1,5 @@
 /** `ShardDirectory` of one node. */
-import { checkLayerOptions, type TimeInput } from "@coterie/membership/options"
+import { checkLayerOptions, type TimeInput } from "@coterie/membership/internal/options"
 import { Effect, Predicate, Schema } from "effect"
 
 import type { DirectoryAnswer } from "../model/directoryMessages.ts"

@@ -4,7 +4,7 @@
  */
 import { askLeader, Election } from "@coterie/election"
 import { type CallFailed, Membership, type NodeId, OptionInvalid, PeerCalls } from "@coterie/membership"
-import { logSeldom } from "@coterie/membership/logSeldom"
+import { logSeldom } from "@coterie/membership/internal/logSeldom"
 import { Duration, Effect, type Scope } from "effect"
 
 import { handlersOf, makeSharedResource } from "../calls/sharedResource.ts"

@@ -5,7 +5,7 @@
 import { performance } from "node:perf_hooks"
 
 import { monotonicMillis } from "@coterie/membership"
-import { keepRunning } from "@coterie/membership/keepRunning"
+import { keepRunning } from "@coterie/membership/internal/keepRunning"
 import { Effect, Metric, Option } from "effect"
 
 import { Planner } from "../../Planner.ts"

@@ -1,6 +1,6 @@
 /** How long leases of shards last with the election of this process. */
 import { Election } from "@coterie/election"
-import { OptionInvalid } from "@coterie/membership/options"
+import { OptionInvalid } from "@coterie/membership/internal/options"
 import { Duration, Effect } from "effect"
 
 import { shardTiming } from "../core/timing.ts"

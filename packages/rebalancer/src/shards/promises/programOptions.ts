@@ -2,8 +2,8 @@
  * The options of `runShards` and `testShards` that hold the program's own objects, and checks for callers that have no
  * compiler.
  */
-import { checkOptions, OptionInvalid, type OptionsInput } from "@coterie/membership/options"
-import { checkLogger, type LoggerOption } from "@coterie/membership/programLogger"
+import { checkOptions, OptionInvalid, type OptionsInput } from "@coterie/membership/internal/options"
+import { checkLogger, type LoggerOption } from "@coterie/membership/internal/programLogger"
 import { Effect, Predicate, type Schema } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
 

@@ -2,7 +2,7 @@
 import { setMaxListeners } from "node:events"
 import type { RequestListener, Server } from "node:http"
 
-import { promiseWork } from "@coterie/election/lead/promiseWork"
+import { promiseWork } from "@coterie/election/internal/promiseWork"
 import { Effect, Result, type Schema } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
 

@@ -1,5 +1,5 @@
 /** State and reads as functions and promises, for `runShards` and `testShards`. */
-import { untilAborted } from "@coterie/election/untilAborted"
+import { untilAborted } from "@coterie/election/internal/untilAborted"
 import { Effect, Predicate, Result, type Schema } from "effect"
 
 import type { ShardRead, ShardReadOptions } from "../model/ShardRead.ts"

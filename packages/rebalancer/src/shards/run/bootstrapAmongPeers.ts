@@ -1,10 +1,10 @@
 /**
- * What shards stand on when the processes elect among themselves. Kinds of shards with the same own address share
- * its port.
+ * What shards stand on when the processes elect among themselves. Kinds of shards with the same own address share its
+ * port.
  */
 import { resolve } from "node:path"
 
-import { electionOver, listenAt } from "@coterie/election/lead/electionAmong"
+import { electionOver, listenAt } from "@coterie/election/internal/electionAmong"
 import { HeartbeatTransport, type NodeId, OptionInvalid } from "@coterie/membership"
 import { HttpTransport, makeHttpSeal, splitHeartbeatTransport } from "@coterie/membership/transport/http"
 import { Context, type Duration, Effect, Layer, Redacted } from "effect"

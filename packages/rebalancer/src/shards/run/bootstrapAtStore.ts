@@ -3,9 +3,9 @@
  * names the address at which the others find the holder, and a secret beside the lease seals all that they say.
  */
 import { Election, LeaseElection, LeaseStore } from "@coterie/election"
-import { openStore, type Store } from "@coterie/election/lead/openStore"
+import { openStore, type Store } from "@coterie/election/internal/openStore"
 import { Membership, type NodeId, SwimMembership, SwimTransport } from "@coterie/membership"
-import { logSeldom } from "@coterie/membership/logSeldom"
+import { logSeldom } from "@coterie/membership/internal/logSeldom"
 import { splitSwimTransport, UdpTransport } from "@coterie/membership/transport/udp"
 import { Context, type Duration, Effect, Layer, Scope } from "effect"
 

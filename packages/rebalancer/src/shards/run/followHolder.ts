@@ -3,9 +3,9 @@
  * its own store.
  */
 import { Election, type Leadership } from "@coterie/election"
-import { holderAddress, nameTaken } from "@coterie/election/lead/holderAddress"
+import { holderAddress, nameTaken } from "@coterie/election/internal/holderAddress"
 import { Membership, monotonicMillis, type NodeId } from "@coterie/membership"
-import { keepRunning } from "@coterie/membership/keepRunning"
+import { keepRunning } from "@coterie/membership/internal/keepRunning"
 import { Duration, Effect, Option, Schedule, Stream } from "effect"
 
 import type { StoreSecret } from "./storeSecret.ts"

@@ -3,7 +3,7 @@
  * note would not do: only the leader may write one, and the leader need not have the kind.
  */
 import type { LeaseStore } from "@coterie/election"
-import { logSeldom } from "@coterie/membership/logSeldom"
+import { logSeldom } from "@coterie/membership/internal/logSeldom"
 import { type Duration, Effect, Schedule } from "effect"
 
 import { checkShardCount, otherCount, type ShardCount } from "./shardCount.ts"

@@ -1,8 +1,8 @@
 /** The port of the option `probes`, for an orchestrator or a load balancer. */
 import { createServer } from "node:http"
 
-import { formatHostPort } from "@coterie/membership/hostPort"
-import { OptionInvalid } from "@coterie/membership/options"
+import { formatHostPort } from "@coterie/membership/internal/hostPort"
+import { OptionInvalid } from "@coterie/membership/internal/options"
 import { Effect } from "effect"
 
 import type { JoinedKind } from "../node/KindSupervisor.ts"

@@ -3,8 +3,8 @@
  * in the wrong shards.
  */
 import { Election, LeaderLease, LeaseStore, type LeaseStoreError } from "@coterie/election"
-import { keepRunning } from "@coterie/membership/keepRunning"
-import { OptionInvalid } from "@coterie/membership/options"
+import { keepRunning } from "@coterie/membership/internal/keepRunning"
+import { OptionInvalid } from "@coterie/membership/internal/options"
 import { Effect, Layer, Option, Schedule } from "effect"
 
 import { ClusterShards } from "../node/clusterShards.ts"
@@ -23,7 +23,7 @@ export const checkShardCount = (
   { notes }: LeaseStore["Service"],
   { name, previousShards, shards }: ShardCount
 ): Effect.Effect<void, LeaseStoreError | OptionInvalid> =>
-  Effect.flatMap(notes?.read(name, note) ?? Effect.undefined, (stored) => {
+  Effect.flatMap(notes.read(name, note), (stored) => {
     if (stored === undefined || [shards, previousShards].includes(Number(stored.text))) return Effect.void
     return Effect.fail(otherCount({ name, shards }, stored.text))
   })

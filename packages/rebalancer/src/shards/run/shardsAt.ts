@@ -1,6 +1,6 @@
 /** The layers behind `runShards`: the place where processes meet, the shards, and the port for `coterie shards`. */
 import type { Election } from "@coterie/election"
-import type { OptionInvalid } from "@coterie/membership/options"
+import type { OptionInvalid } from "@coterie/membership/internal/options"
 import { Effect, Layer, Struct } from "effect"
 
 import type { ShardOwn } from "../host/shardWork.ts"

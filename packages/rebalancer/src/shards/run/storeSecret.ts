@@ -76,7 +76,7 @@ export const agree = Effect.fnUntraced(function* <Text extends string>(
 
 /** Coordinators count themselves in a note. A name in place of the number shows a cluster that began without encryption. */
 const wasLedByEarlierRelease = ({ notes }: LeaseStore["Service"], name: string) =>
-  Effect.map(notes?.read(name, "leaders") ?? Effect.undefined, (note) => note?.text.includes("@") === true)
+  Effect.map(notes.read(name, "leaders"), (note) => note?.text.includes("@") === true)
 
 const report = (name: string, sealing: Sealing, wanted: boolean | undefined): Effect.Effect<void> => {
   if (sealing === "unsealed")

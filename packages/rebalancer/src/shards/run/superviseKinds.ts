@@ -1,8 +1,8 @@
 /** Gives the kinds of a `ShardCluster` what `runShards` gives its one kind. */
 import { Election, LeaseStore } from "@coterie/election"
-import { closingTimeout } from "@coterie/membership/closingTimeout"
-import { keepRunning } from "@coterie/membership/keepRunning"
-import { OptionInvalid } from "@coterie/membership/options"
+import { closingTimeout } from "@coterie/membership/internal/closingTimeout"
+import { keepRunning } from "@coterie/membership/internal/keepRunning"
+import { OptionInvalid } from "@coterie/membership/internal/options"
 import { Effect, FiberHandle, Option } from "effect"
 
 import type { JoinedKind, KindSupervisor } from "../node/KindSupervisor.ts"

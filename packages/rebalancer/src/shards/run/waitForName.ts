@@ -3,7 +3,7 @@
  * meanwhile: no process could reach it.
  */
 import { Membership, monotonicMillis, Swim } from "@coterie/membership"
-import { keepRunning } from "@coterie/membership/keepRunning"
+import { keepRunning } from "@coterie/membership/internal/keepRunning"
 import { Duration, Effect, Schedule } from "effect"
 
 /**

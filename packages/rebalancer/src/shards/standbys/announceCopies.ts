@@ -1,5 +1,5 @@
 /** Keeps the coordinator informed of the copies in this process. */
-import { keepRunning } from "@coterie/membership/keepRunning"
+import { keepRunning } from "@coterie/membership/internal/keepRunning"
 import { Effect } from "effect"
 
 import { writeStates } from "../host/core/hostCopies.ts"

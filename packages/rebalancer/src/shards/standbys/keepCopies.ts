@@ -4,8 +4,8 @@
  * It decides nothing itself: the core does. This file runs the user's `open` and `catchUp`, holds what they made, and
  * wakes those who wait.
  */
-import { driveCore, leaseClock } from "@coterie/election/driveCore"
-import { closingTimeout } from "@coterie/membership/closingTimeout"
+import { driveCore, leaseClock } from "@coterie/election/internal/driveCore"
+import { closingTimeout } from "@coterie/membership/internal/closingTimeout"
 import { Cause, Deferred, Effect, Exit, Fiber, Latch, Scope } from "effect"
 
 import { describeThrown } from "../calls/values.ts"

@@ -1,6 +1,6 @@
 /** Tells operators how the copies of this process are doing: in the log, as metrics, and by way of the coordinator. */
 import { replicaAgeMillis } from "@coterie/election"
-import { leaseClock } from "@coterie/election/driveCore"
+import { leaseClock } from "@coterie/election/internal/driveCore"
 import { Cause, Effect, Metric } from "effect"
 
 import type { CopiesReport } from "../core/copyMessages.ts"

@@ -266,7 +266,7 @@ describe.skipIf(!requireEngine("valkey", "a huge key").available)("Valkey, which
       yield* servers.command(a, "SETRANGE", "b", "60000000", "x")
       yield* Effect.gen(function* () {
         const { read } = yield* Placement
-        const largeKeySlots = (yield* SlotMover).largeKeySlots ?? assert.fail("no largeKeySlots")
+        const largeKeySlots = (yield* SlotMover).largeKeySlots
         const settings = { maxMoves: 16_384, movesPerNode: 16_384 }
         assert.deepStrictEqual(yield* dispatchAll(yield* movesTo(b, 1000, 3000)), [])
         assert.deepStrictEqual(yield* largeKeySlots, [{ first: 3000, last: 3999 }])

@@ -4,9 +4,9 @@ import { assert, it as effectIt } from "@effect/vitest"
 import { Effect } from "effect"
 import { expect, it, onTestFinished } from "vitest"
 
-import { bare, BareShards } from "../../support/BareShards.ts"
 import type { ShardCall } from "../../../src/runShards.ts"
 import { testShards } from "../../../src/testShards.ts"
+import { bare, BareShards } from "../../support/BareShards.ts"
 import { until } from "../../support/hostsHere.ts"
 
 const start = async (handler: (call: ShardCall<number | string | null>, host: string) => unknown) => {

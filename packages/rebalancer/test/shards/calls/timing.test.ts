@@ -175,9 +175,11 @@ it.effect("values and errors keep their types, also over a transport without str
   Effect.gen(function* () {
     const Withdrawal = Schema.Struct({ amount: Schema.BigInt })
     const { caller } = yield* startWith(() =>
-      bare.answer(({ question: { amount } }) =>
-        amount > 10n ? Effect.fail(new NoFunds({ missing: amount - 10n })) : Effect.succeed(new Date(7)),
- { schema: Schema.toStandardSchemaV1(Withdrawal) })
+      bare.answer(
+        ({ question: { amount } }) =>
+          amount > 10n ? Effect.fail(new NoFunds({ missing: amount - 10n })) : Effect.succeed(new Date(7)),
+        { schema: Schema.toStandardSchemaV1(Withdrawal) }
+      )
     )
     const call = (question: typeof Withdrawal.Type) =>
       finish(Effect.provide(Effect.result(bare.call("key", question)), Context.make(BareShards, caller))).pipe(

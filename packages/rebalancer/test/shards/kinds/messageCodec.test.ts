@@ -6,11 +6,11 @@ import { DateTime, Effect, Option, Redacted, Result, Schema, Stream } from "effe
 import * as fc from "fast-check"
 
 import { ShardKind } from "../../../src/index.ts"
-import { bare, BareShards } from "../../support/BareShards.ts"
 import { readRequest, writeRequest } from "../../../src/shards/calls/callMessages.ts"
 import { decodeAnnotated, encodeValue } from "../../../src/shards/calls/values.ts"
 import { survivesCopy } from "../../../src/shards/kinds/exactForm.ts"
 import { messageCodec } from "../../../src/shards/kinds/messageCodec.ts"
+import { bare, BareShards } from "../../support/BareShards.ts"
 import { ownerAndCaller } from "../../support/ownerAndCaller.ts"
 import { contentsOf, schemaAndValue } from "../../support/schemasAndValues.ts"
 

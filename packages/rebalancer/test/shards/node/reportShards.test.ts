@@ -3,8 +3,8 @@ import { Cause, Effect, Logger, Stream } from "effect"
 import { TestClock } from "effect/testing"
 
 import { ShardLease } from "../../../src/index.ts"
-import { bare } from "../../support/BareShards.ts"
 import { metricsText } from "../../../src/shards/run/metricsText.ts"
+import { bare } from "../../support/BareShards.ts"
 import { finish, makeShardsCluster, until } from "../../support/shardProcesses.ts"
 
 const nodes = ["a", "b", "c"]

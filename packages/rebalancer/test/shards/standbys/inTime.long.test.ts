@@ -202,7 +202,7 @@ describe("local shards", () => {
           state: {
             open: () => Effect.succeed(3),
             catchUp: () => Effect.succeed(0),
-            read: (state, { key }) => `${key} of ${state}`
+            read: (state, { key }) => `${key} of ${String(state)}`
           },
           run: () => Effect.void
         })

@@ -6,7 +6,6 @@ import { bare, BareShards } from "../../support/BareShards.ts"
 
 class Sold extends Data.TaggedError("Sold")<{ readonly price: bigint }> {}
 
-
 it.live("an Effect stream brings items and a typed failure, and is interrupted when its reader has gone", () =>
   Effect.gen(function* () {
     const interrupted = yield* Deferred.make<void>()

@@ -2,7 +2,6 @@ import { assert, describe, it } from "vitest"
 
 import { type Liveness, shouldKick } from "../../../src/sweep/core/liveness.ts"
 
-
 describe("kick rules", () => {
   it.each<[Liveness | undefined, Liveness, boolean]>([
     [undefined, "alive", true],

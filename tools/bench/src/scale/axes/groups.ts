@@ -53,7 +53,7 @@ export const groups: Axis = {
     const crash = yield* measure("crash", Effect.andThen(engine.kill("c"), pass))
     yield* engine.resume("c")
     yield* locality.setStance("draining")
-    yield* locality.reconfigure?.({ mode: "act" }) ?? Effect.void
+    yield* locality.reconfigure({ mode: "act" })
     const drain = Effect.andThen(locality.evaluateNow, engine.transfers)
     const stop = yield* measure(
       "stop",

@@ -29,15 +29,10 @@ export const storeOver = (
   renew: (name, by) => call("renew", (store) => store.renew(name, by)),
   release: (name, by) => call("release", (store) => store.release(name, by)),
   notes: {
-    read: (name, note) => call("readNote", (store) => notesOf(store).read(name, note)),
-    write: (name, note, change) => call("writeNote", (store) => notesOf(store).write(name, note, change))
+    read: (name, note) => call("readNote", (store) => store.notes.read(name, note)),
+    write: (name, note, change) => call("writeNote", (store) => store.notes.write(name, note, change))
   }
 })
-
-const notesOf = ({ notes }: LeaseStore["Service"]) => {
-  if (notes === undefined) throw new TypeError("the store in memory keeps no notes")
-  return notes
-}
 
 /** What `openStore` calls. */
 export const layerRqlite = (): Layer.Layer<LeaseStore> => Layer.sync(LeaseStore, () => modelStore(requestOfStore))

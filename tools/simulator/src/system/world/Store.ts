@@ -1,5 +1,5 @@
 /** The model of a lease store: `LeaseStore.layerMemory` on a server. Its client is `entries/modelStore.ts`. */
-import { LeaseStore } from "@coterie/election/LeaseStore"
+import { LeaseStore } from "@coterie/election/internal/LeaseStore"
 import { Effect } from "effect"
 
 import type { Process } from "./Process.ts"

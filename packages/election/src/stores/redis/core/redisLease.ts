@@ -72,16 +72,3 @@ export const majorityOf = (votes: ReadonlyArray<string>, witnessCount: number): 
  */
 export const witnessesOfNewServer = (witnesses: ReadonlyArray<string>, address: string): ReadonlyArray<string> =>
   witnesses.length === 1 ? witnesses : witnesses.filter((witness) => witness !== address)
-
-/** Who could take a primary's place, and who has its last write. */
-export interface Replication {
-  /** Replicas that have acknowledged the write. */
-  readonly acknowledged: number
-  /** Replicas that are connected now. */
-  readonly connected: number
-  /** The most replicas that this process has seen at this server. One that has left may have been promoted. */
-  readonly known: number
-  /** Whether Sentinels or the other primaries of a Cluster can say who the primary is. */
-  readonly hasWitnesses: boolean
-}
-

@@ -23,8 +23,8 @@ const calmMillisMax = 60_000
 export const isSure = ({ leader, quorum }: VoterAnswer): boolean => leader !== null && quorum.present
 
 /**
- * A sure answer wins. Otherwise the newest term wins. Among equals, an answer that names a
- * leader wins, because a voter that is cut off names none.
+ * A sure answer wins. Otherwise the newest term wins. Among equals, an answer that names a leader wins, because a voter
+ * that is cut off names none.
  */
 export const bestAnswer = (answers: ReadonlyArray<VoterAnswer>): VoterAnswer | undefined =>
   answers

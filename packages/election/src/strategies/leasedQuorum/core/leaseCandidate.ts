@@ -22,10 +22,18 @@ export const pollFollower = (state: LeasedQuorumState, nowMillis: number): Step 
   }
   const openSinceMillis = state.openSinceMillis ?? nowMillis
   const open = state.openSinceMillis === undefined ? { ...state, openSinceMillis } : state
-  const waits = preferredTo(open, open.self, nowMillis).length * open.timing.deferMillis
-  return nowMillis >= Math.max(openSinceMillis + waits, open.backOffUntilMillis)
+  return nowMillis >= Math.max(turnMillis(open, openSinceMillis, nowMillis), open.backOffUntilMillis)
     ? tryToBid(open, nowMillis)
     : [open, nothing]
+}
+
+/** After a restart, the preferred members learn only with their next query that this node votes again. */
+const turnMillis = (state: LeasedQuorumState, openSinceMillis: number, nowMillis: number): number => {
+  const { acceptor, self, startedMillis, timing } = state
+  const ahead = preferredTo(state, self, nowMillis).length
+  const hasWaited = acceptor.bootUntilMillis > startedMillis
+  const knownMillis = ahead > 0 && hasWaited ? acceptor.bootUntilMillis + timing.heartbeatMillis : -Infinity
+  return Math.max(openSinceMillis, knownMillis) + ahead * timing.deferMillis
 }
 
 /** Leadership is not to be had now; once somebody leads, bids do arrive in time. */

@@ -59,9 +59,15 @@ export const mayStillWin = (state: LeasedQuorumState, refusedBy: ReadonlyArray<s
   return left.length >= quorumSize(state.members.length)
 }
 
-/** Who leads or let its lease run out: once bids are due, it is gone or too slow, so nobody waits for it. */
-const lastHolder = ({ acceptor }: LeasedQuorumState): string | undefined =>
-  acceptor.grant?.established === true ? acceptor.grant.holder : undefined
+/**
+ * Who leads or let its lease run out: once bids are due, it is gone or too slow, so nobody waits for it. One that has
+ * been heard from since then had only lost its quorum, and keeps its place in line.
+ */
+const lastHolder = ({ acceptor: { grant }, contacts }: LeasedQuorumState): string | undefined => {
+  if (grant?.established !== true) return undefined
+  const lastSeenMillis = contacts.get(grant.holder)?.lastSeenMillis ?? -Infinity
+  return lastSeenMillis > grant.expiresAtMillis ? undefined : grant.holder
+}
 
 /** Whether a member does not stand aside, did not step down lately, and can save promises. */
 export const isWilling = (state: LeasedQuorumState, id: string, nowMillis: number): boolean =>

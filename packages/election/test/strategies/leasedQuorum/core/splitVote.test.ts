@@ -14,7 +14,7 @@ const timing = {
   drainMillis: 1000
 }
 
-it.for([3, 5])("%i voters that restart together and poll in step elect the first after one split vote", (count) => {
+it.for([3, 5])("%i voters that bid at the same moment elect the first after one split vote", (count) => {
   const members = ["a", "b", "c", "d", "e"].slice(0, count)
   const states = new Map(
     members.map((self) => [self, startLeasedQuorum({ self, run: "1", members, timing, promised: 7, nowMillis: 0 })])
@@ -34,9 +34,10 @@ it.for([3, 5])("%i voters that restart together and poll in step elect the first
       }
     }
   }
-  for (let nowMillis = 0; nowMillis < 3000; nowMillis += 100) {
+  for (let nowMillis = 0; nowMillis < 3500; nowMillis += 100) {
     atAll({ _tag: "Beat", nowMillis })
-    atAll({ _tag: "Poll", nowMillis, random: 0.5 })
+    // The polls stall until every voter's turn has come.
+    if (nowMillis < 2000 || nowMillis >= 2500) atAll({ _tag: "Poll", nowMillis, random: 0.5 })
   }
   assert.deepStrictEqual(leaders, ["a in term 9"])
 })

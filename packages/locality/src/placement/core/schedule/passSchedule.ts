@@ -169,5 +169,3 @@ export const nextTick = (
   const dropped = Math.max(0, Math.floor((nowMillis - dueMillis) / intervalMillis))
   return { dueMillis: dueMillis + (dropped + 1) * intervalMillis, dropped }
 }
-
-

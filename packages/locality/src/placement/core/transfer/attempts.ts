@@ -27,4 +27,3 @@ export const agentCooldownMillis = ({ groups, ownAttempts }: PlacementState, now
   const earliest = recent.at(-attemptsPerMinute(groups.size))
   return earliest === undefined ? 0 : earliest.atMillis + minuteMillis - nowMillis
 }
-

@@ -202,4 +202,3 @@ export const whyWait = (
     ? { _tag: "notPersistent", evaluations, ...until(Math.max(persistedMillis, nowMillis)) }
     : undefined
 }
-

@@ -87,4 +87,3 @@ const syncFirst = (turn: Turn, nowMillis: number): void => {
   if (peer === undefined || !openSync(turn, peer.address, "stall")) return
   state.health.verdictsHeldUntilMillis = nowMillis + state.options.streamTimeoutMillis
 }
-

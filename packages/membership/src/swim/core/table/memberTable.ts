@@ -201,5 +201,3 @@ const hashOf = (record: MemberRecord | undefined, fact: MemberKey | undefined): 
   const process = mix(mix(0x811c9dc5, instanceHash(known.instance)), known.generation >>> 0)
   return mix(mix(process, known.generation / 2 ** 32), known.incarnation)
 }
-
-

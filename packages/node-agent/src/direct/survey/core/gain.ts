@@ -6,8 +6,8 @@
  * leader is far, or that all nodes are near. The bounds assume that no detour through this machine is faster than the
  * direct route.
  */
-import { neededGain } from "@coterie/locality/core/neededGain"
-import { kthSmallest, remoteAcks } from "@coterie/locality/core/quorumCost"
+import { neededGain } from "@coterie/locality/internal/core/neededGain"
+import { kthSmallest, remoteAcks } from "@coterie/locality/internal/core/quorumCost"
 
 /** Bounds of a time in ms; `most` is Infinity where nothing is known. */
 export interface Bounds {

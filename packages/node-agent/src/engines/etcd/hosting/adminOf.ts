@@ -1,5 +1,5 @@
 /** Administers one of the host's own replicas. */
-import { openEtcdAdmin } from "@coterie/election/etcdAdmin"
+import { openEtcdAdmin } from "@coterie/election/internal/etcdAdmin"
 import { Effect } from "effect"
 
 import type { BackupLogin } from "../../../runtime/engines/EngineHosting.ts"

@@ -6,8 +6,8 @@ import { createHash } from "node:crypto"
 import { type ClientHttp2Session, connect, type IncomingHttpHeaders } from "node:http2"
 import { buffer } from "node:stream/consumers"
 
-import { bytesIn, grpcRequest } from "@coterie/election/etcdAdmin"
-import { lookup } from "@coterie/membership/sharedLookup"
+import { bytesIn, grpcRequest } from "@coterie/election/internal/etcdAdmin"
+import { lookup } from "@coterie/membership/internal/sharedLookup"
 import { Effect, Redacted } from "effect"
 
 import { attempt } from "../../../runtime/engines/attempt.ts"

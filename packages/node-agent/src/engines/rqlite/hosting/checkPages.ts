@@ -3,7 +3,7 @@ import { once } from "node:events"
 import { pathToFileURL } from "node:url"
 import { Worker } from "node:worker_threads"
 
-import { pageVerdict } from "@coterie/election/pageCheck"
+import { pageVerdict } from "@coterie/election/internal/core/pageCheck"
 import { Effect, Schema } from "effect"
 
 import { attempt } from "../../../runtime/engines/attempt.ts"

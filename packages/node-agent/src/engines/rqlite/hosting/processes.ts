@@ -4,9 +4,9 @@ import { readdir, readFile, rm, stat } from "node:fs/promises"
 import { join } from "node:path"
 import { buffer } from "node:stream/consumers"
 
-import { goDurationMillis } from "@coterie/election/goDuration"
-import { pageVerdict, type QuickCheck } from "@coterie/election/pageCheck"
-import { replaceFile } from "@coterie/membership/replaceFile"
+import { goDurationMillis } from "@coterie/election/internal/core/goDuration"
+import { pageVerdict, type QuickCheck } from "@coterie/election/internal/core/pageCheck"
+import { replaceFile } from "@coterie/membership/internal/replaceFile"
 import { Effect, Option, Schema } from "effect"
 
 import { isWithin } from "../../../core/releases.ts"

@@ -1,7 +1,6 @@
 /** Publishes which server this agent belongs to, and queries all servers on demand. */
 import type { Membership } from "@coterie/membership"
-import { makeSteadyCache } from "@coterie/membership/steadyCache"
-import { type Client, clientFor } from "@coterie/rebalancer/core/valkeyCommands"
+import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
 import {
   type ClusterUnreachable,
   inspectCluster,
@@ -9,6 +8,7 @@ import {
   ValkeyServers,
   ValkeySurvey
 } from "@coterie/rebalancer/engine/valkey"
+import { type Client, clientFor } from "@coterie/rebalancer/internal/core/valkeyCommands"
 import { Context, Duration, Effect, Schedule, type Scope } from "effect"
 
 import { serverLabel } from "../../../runtime/cluster/core/labels.ts"

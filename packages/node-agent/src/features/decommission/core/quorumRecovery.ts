@@ -1,5 +1,5 @@
-/** Which agents vote after the loss of a majority: rule 7 of `@coterie/election/core/voterList`. */
-import { holdsVote } from "@coterie/election/core/voterList"
+/** Which agents vote after the loss of a majority: rule 7 of `@coterie/election/internal/core/voterList`. */
+import { holdsVote } from "@coterie/election/internal/core/voterList"
 import { listed, quorumSize } from "@coterie/election/rules"
 
 import { type AgentList, stillLost, voterIds } from "../../../runtime/agents/core/ownList.ts"

@@ -1,7 +1,7 @@
 /** The first part of an operation: the node is drained, and its work leaves. */
 import { Membership } from "@coterie/membership"
 import { type Decided, ShardDirectory } from "@coterie/rebalancer"
-import { decide } from "@coterie/rebalancer/core/decided"
+import { decide } from "@coterie/rebalancer/internal/core/decided"
 import { Effect, Option, Result } from "effect"
 
 import { type Blocker, type Mode, type PartReport, pending } from "../../../runtime/engines/MemberRemover.ts"

@@ -3,7 +3,7 @@
  * its order: so each drain is checked beside all others, and each pin against the nodes that are drained in the end.
  */
 import type { Decided, Decision } from "@coterie/rebalancer"
-import { decide } from "@coterie/rebalancer/core/decided"
+import { decide } from "@coterie/rebalancer/internal/core/decided"
 import { Clock, Effect } from "effect"
 
 import { BalanceRefused, NotThere } from "../../../api/problems.ts"

@@ -1,5 +1,5 @@
 /** The groups whose leaders operators have pinned. */
-import { hashText } from "@coterie/membership/core/hashText"
+import { hashText } from "@coterie/membership/internal/core/hashText"
 
 import { groupPhrase } from "../../../core/groupPhrase.ts"
 

@@ -2,7 +2,7 @@
 import { readFile } from "node:fs/promises"
 
 import { monotonicMillis } from "@coterie/membership"
-import { replaceFile } from "@coterie/membership/replaceFile"
+import { replaceFile } from "@coterie/membership/internal/replaceFile"
 import { Clock, Duration, Effect, Queue, Schema } from "effect"
 
 import type { DatedChange } from "../core/changeLog.ts"

@@ -4,7 +4,7 @@
  */
 import type { GroupStatus } from "@coterie/election"
 import type { PeerCalls } from "@coterie/membership"
-import { makeSteadyCache } from "@coterie/membership/steadyCache"
+import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
 import { type Duration, Effect, Exit } from "effect"
 
 import { viewGroups } from "../../../runtime/engines/groups/core/groupView.ts"

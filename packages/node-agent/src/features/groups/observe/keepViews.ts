@@ -1,6 +1,6 @@
 /** Caches the last view of the cluster, and decides whether it is fresh enough for a caller. */
 import { monotonicMillis } from "@coterie/membership"
-import { makeSteadyCache } from "@coterie/membership/steadyCache"
+import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
 import { Effect } from "effect"
 
 import type { ClusterView } from "../core/clusterView.ts"

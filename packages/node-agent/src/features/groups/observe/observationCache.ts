@@ -3,7 +3,7 @@
  * change itself.
  */
 import { type Membership, monotonicMillis, type PeerCalls } from "@coterie/membership"
-import { makeSteadyCache } from "@coterie/membership/steadyCache"
+import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
 import { Effect, Latch, Random, Stream } from "effect"
 
 import { freshMillis, isBlank, keptMillis } from "../core/watchPace.ts"

@@ -3,8 +3,8 @@
  * hint when it changes.
  */
 import { monotonicMillis, type PeerCalls } from "@coterie/membership"
-import { makeChangeHints } from "@coterie/membership/changeHints"
-import { makeSteadyCache } from "@coterie/membership/steadyCache"
+import { makeChangeHints } from "@coterie/membership/internal/changeHints"
+import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
 import { Duration, Effect } from "effect"
 
 import { backgroundAgeMillis, freshMillis, gistOf, readingRestMillis } from "../core/watchPace.ts"

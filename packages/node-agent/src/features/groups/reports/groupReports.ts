@@ -1,7 +1,7 @@
 /** Builds the API's reports about the groups and their leaders. */
 import { ConsensusError } from "@coterie/election"
 import type { PlacementDecision } from "@coterie/locality"
-import { asOfNow } from "@coterie/locality/core/overtaken"
+import { asOfNow } from "@coterie/locality/internal/core/currentDecision"
 import { Membership } from "@coterie/membership"
 import { Effect } from "effect"
 

@@ -4,7 +4,7 @@ import { realpath, stat } from "node:fs/promises"
 import { join } from "node:path"
 
 import { listed } from "@coterie/election/rules"
-import { replaceFile } from "@coterie/membership/replaceFile"
+import { replaceFile } from "@coterie/membership/internal/replaceFile"
 import { Effect, Schema } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"

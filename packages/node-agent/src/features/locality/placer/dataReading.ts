@@ -4,7 +4,7 @@
  */
 import { driverIdOf } from "@coterie/election/rules"
 import { Membership } from "@coterie/membership"
-import { makeSteadyCache } from "@coterie/membership/steadyCache"
+import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
 import { Duration, Effect, Exit } from "effect"
 
 import { Health } from "../../../Health.ts"

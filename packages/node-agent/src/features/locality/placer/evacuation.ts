@@ -25,14 +25,12 @@ export const followDrainsAndPauses = Effect.fnUntraced(function* (locality: Loca
     transfersLeaders(locality) ? Effect.asVoid(locality.evaluateNow) : Effect.void
   )
   const timeLeft = Duration.subtract(drain.deadline, Duration.sum(drain.readinessDelay, stopTime))
-  yield* (
-    (yield* Health).onDrain?.({
-      begin: Effect.asVoid(Effect.andThen(want({ draining: true }), Effect.forkDetach(evacuate))),
-      cancel: want({ draining: false }),
-      // Once more, because some groups may not have moved at the first attempt.
-      finish: Effect.asVoid(Effect.timeoutOption(evacuate, timeLeft))
-    }) ?? Effect.void
-  )
+  yield* (yield* Health).onDrain({
+    begin: Effect.asVoid(Effect.andThen(want({ draining: true }), Effect.forkDetach(evacuate))),
+    cancel: want({ draining: false }),
+    // Once more, because some groups may not have moved at the first attempt.
+    finish: Effect.asVoid(Effect.timeoutOption(evacuate, timeLeft))
+  })
   yield* Effect.forkScoped(
     Stream.runForEach((yield* Overrides).changes, ({ paused }) => want({ paused: paused !== null }))
   )

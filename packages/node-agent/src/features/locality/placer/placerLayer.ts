@@ -11,7 +11,7 @@ import {
   SwimRttProbe,
   TcpConnectProbe
 } from "@coterie/locality"
-import { placeOf } from "@coterie/locality/core/engineReading"
+import { placeOf } from "@coterie/locality/internal/core/engineReading"
 import { Membership, type PeerCalls } from "@coterie/membership"
 import { Context, Duration, Effect, Layer, Stream, Struct } from "effect"
 
@@ -54,7 +54,7 @@ export const placerLayer = (config: LocalityConfig, parts: LocalityParts, engine
         },
         latest: locality.latest,
         denialOf: (group) => denials.get(group),
-        scores: (status) => locality.scores?.(status) ?? Effect.undefined,
+        scores: (status) => locality.scores(status),
         nextMove: (group, leader) => leaderAfter(locality, group, leader)
       })
       yield* spreadLeaders({ calls, config, decisions, election, locality, store: groups.observer })
@@ -76,9 +76,7 @@ const followReloads = Effect.fnUntraced(function* (locality: LeaderLocality["Ser
   yield* onReload((next: LocalityConfig, changed) =>
     Effect.succeed(
       changed.some((key) => key.startsWith("locality."))
-        ? Effect.andThen(locality.reconfigure?.(optionsOf(next, parts)) ?? Effect.void, () =>
-            watchPasses(health, locality)
-          )
+        ? Effect.andThen(locality.reconfigure(optionsOf(next, parts)), () => watchPasses(health, locality))
         : Effect.void
     )
   )

@@ -1,7 +1,7 @@
 /** Round trips by echoes between the agents, over UDP on the port of `peer.listen`. */
 import { type ProbeTarget, type RttProbe, UdpEchoProbe } from "@coterie/locality"
 import { Membership } from "@coterie/membership"
-import { formatHostPort } from "@coterie/membership/hostPort"
+import { formatHostPort } from "@coterie/membership/internal/hostPort"
 import * as NodeDatagramSocket from "@effect/platform-node/NodeDatagramSocket"
 import { Effect, Layer } from "effect"
 

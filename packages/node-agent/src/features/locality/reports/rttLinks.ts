@@ -1,6 +1,6 @@
 /** The links of a latency matrix: measurements, and bounds for unmeasured links. */
-import { type Freshness, type LatencyMatrix, readLink } from "@coterie/locality/core/latencyMatrix"
-import { distancesBetween } from "@coterie/locality/core/quorumDistances"
+import { type Freshness, type LatencyMatrix, readLink } from "@coterie/locality/internal/core/latencyMatrix"
+import { distancesBetween } from "@coterie/locality/internal/core/quorumDistances"
 
 import type { RttLink } from "../responses.ts"
 

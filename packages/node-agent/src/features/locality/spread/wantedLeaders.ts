@@ -26,7 +26,7 @@ export const makeWantedLeaders = Effect.fnUntraced(function* (
   let kept: Wanted = new Map()
   let detour: Duration.Input = Duration.zero
   const tell = Effect.suspend(
-    () => locality?.wantLeaders?.(new Map([...planned, ...kept]), detour, new Set(kept.keys())) ?? Effect.void
+    () => locality?.wantLeaders(new Map([...planned, ...kept]), detour, new Set(kept.keys())) ?? Effect.void
   )
   if (decisions !== undefined && locality !== undefined) {
     let pins: ReadonlyArray<Pin> = []

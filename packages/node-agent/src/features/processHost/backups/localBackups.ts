@@ -3,7 +3,7 @@ import { createReadStream } from "node:fs"
 import { rename, rm } from "node:fs/promises"
 import { basename, dirname, join, resolve } from "node:path"
 
-import { syncFolder } from "@coterie/membership/replaceFile"
+import { syncFolder } from "@coterie/membership/internal/replaceFile"
 import type { BackupStore } from "@coterie/rebalancer"
 import { Clock, Duration, Effect, type Scope, Semaphore, Struct } from "effect"
 

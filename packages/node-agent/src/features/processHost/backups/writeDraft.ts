@@ -3,7 +3,7 @@ import { type FileHandle, open, rm } from "node:fs/promises"
 import { dirname } from "node:path"
 import { pipeline } from "node:stream/promises"
 
-import { makeFolder } from "@coterie/membership/replaceFile"
+import { makeFolder } from "@coterie/membership/internal/replaceFile"
 import { Effect, type Scope } from "effect"
 
 import { DiskFull, Failed, fromSentence, tryTo } from "../../../runtime/replicaFailure.ts"

@@ -7,7 +7,7 @@ import { readdir } from "node:fs/promises"
 import { join } from "node:path"
 
 import { fewOf } from "@coterie/election/rules"
-import { replaceFile } from "@coterie/membership/replaceFile"
+import { replaceFile } from "@coterie/membership/internal/replaceFile"
 import { Effect, Result, Semaphore } from "effect"
 
 import { ifMissing } from "../../../runtime/engines/attempt.ts"

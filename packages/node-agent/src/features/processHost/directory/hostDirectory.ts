@@ -2,7 +2,7 @@
 import { readdir } from "node:fs/promises"
 import { join } from "node:path"
 
-import { makeFolder } from "@coterie/membership/replaceFile"
+import { makeFolder } from "@coterie/membership/internal/replaceFile"
 import { Effect, Result, Schema } from "effect"
 
 import { Refused, tryTo } from "../../../runtime/replicaFailure.ts"

@@ -5,7 +5,7 @@
 import { readdir, stat, writeFile } from "node:fs/promises"
 import { join } from "node:path"
 
-import { syncFolder } from "@coterie/membership/replaceFile"
+import { syncFolder } from "@coterie/membership/internal/replaceFile"
 import { Effect } from "effect"
 
 import { tryTo } from "../../../runtime/replicaFailure.ts"

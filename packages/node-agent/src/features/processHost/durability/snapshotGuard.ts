@@ -14,7 +14,7 @@ import { statfs } from "node:fs/promises"
 import { join } from "node:path"
 
 import { monotonicMillis } from "@coterie/membership"
-import { makeFolder } from "@coterie/membership/replaceFile"
+import { makeFolder } from "@coterie/membership/internal/replaceFile"
 import { Effect, type Fiber, Semaphore } from "effect"
 
 import { environment } from "../../../cli/process/environment.ts"

@@ -2,7 +2,7 @@
 import { open, readdir } from "node:fs/promises"
 import { dirname, join } from "node:path"
 
-import { syncFolder } from "@coterie/membership/replaceFile"
+import { syncFolder } from "@coterie/membership/internal/replaceFile"
 import { Effect, Semaphore } from "effect"
 
 import { ifMissing } from "../../../runtime/engines/attempt.ts"

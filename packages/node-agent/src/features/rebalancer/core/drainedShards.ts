@@ -1,6 +1,6 @@
 /** What drains mean for a snapshot. */
 import { fewOf } from "@coterie/election/rules"
-import { type ClusterSnapshot, mustBeEmptied } from "@coterie/rebalancer/core/planner/snapshot"
+import { type ClusterSnapshot, mustBeEmptied } from "@coterie/rebalancer/internal/core/snapshot"
 
 /** How many copies of shards the node has. */
 export const copiesOn = ({ nodes, shards }: ClusterSnapshot, node: string): number => {

@@ -1,6 +1,6 @@
+import type { ExplainedPlan, ShardMove } from "@coterie/rebalancer/internal/core/plan"
 /** A plan as the API lists it, and as a dispatcher takes it. */
-import type { PlannedMove } from "@coterie/rebalancer/core/plannedMove"
-import type { ExplainedPlan, ShardMove } from "@coterie/rebalancer/core/planner/plan"
+import type { PlannedMove } from "@coterie/rebalancer/internal/core/plannedMove"
 
 import type { BalanceReport } from "../responses.ts"
 

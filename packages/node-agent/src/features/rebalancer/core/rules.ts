@@ -1,7 +1,7 @@
 /** The findings about the shards that a custom agent balances. */
 import { fewOf, rule } from "@coterie/election/rules"
 import type { DecidedPlan, SkipReason, SweepAction } from "@coterie/rebalancer"
-import { listUndone } from "@coterie/rebalancer/backlog"
+import { listUndone } from "@coterie/rebalancer/internal/core/backlog"
 
 import { describeStranded } from "./drainedShards.ts"
 

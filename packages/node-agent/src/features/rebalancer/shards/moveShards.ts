@@ -1,7 +1,7 @@
 /** The sweeps that move a user's shards in mode `act`. */
 import type { Finding } from "@coterie/election"
 import { layerKickOnMembershipChange, MigrationDispatcher, Placement, Planner, Rebalancer } from "@coterie/rebalancer"
-import { hasNodeToEmpty } from "@coterie/rebalancer/backlog"
+import { hasNodeToEmpty } from "@coterie/rebalancer/internal/core/backlog"
 import { Context, Effect, Layer, Ref, Stream, SubscriptionRef } from "effect"
 
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"

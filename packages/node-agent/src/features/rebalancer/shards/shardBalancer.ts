@@ -1,6 +1,6 @@
 /** A user's shards, as the routes of `coterie rebalance` show them. */
 import { type DecidedPlan, explainNode, explainShard, sayHotNode } from "@coterie/rebalancer"
-import { hasNodeToEmpty } from "@coterie/rebalancer/backlog"
+import { hasNodeToEmpty } from "@coterie/rebalancer/internal/core/backlog"
 import { Effect } from "effect"
 
 import { NotThere } from "../../../api/problems.ts"

@@ -1,6 +1,6 @@
 /** The user's placement and the planner, with operators' drains applied and the outcome of the last attempt remembered. */
 import { type ClusterSnapshot, type DecidedPlan, Placement, PlacementUnavailable, Planner } from "@coterie/rebalancer"
-import { withDrains } from "@coterie/rebalancer/backlog"
+import { withDrains } from "@coterie/rebalancer/internal/core/backlog"
 import { Duration, Effect } from "effect"
 
 import { Overrides } from "../../drain/Overrides.ts"

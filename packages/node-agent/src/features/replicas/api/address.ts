@@ -1,6 +1,6 @@
 /** Gives a group's address: its port on every machine. It asks the nodes, so it works without a coordinator. */
 import { Membership } from "@coterie/membership"
-import { formatHostPort } from "@coterie/membership/hostPort"
+import { formatHostPort } from "@coterie/membership/internal/hostPort"
 import { Effect } from "effect"
 
 import { EngineUnavailable, NotThere } from "../../../api/problems.ts"

@@ -24,7 +24,7 @@
  */
 import { LeaderLease } from "@coterie/election"
 import { Membership, monotonicMillis } from "@coterie/membership"
-import { reportDefect } from "@coterie/membership/keepRunning"
+import { reportDefect } from "@coterie/membership/internal/keepRunning"
 import { Cause, Data, Duration, Effect, Option, Queue, Result, Stream } from "effect"
 
 import { currentAndLostVoters } from "../../../runtime/agents/core/ownList.ts"

@@ -1,7 +1,7 @@
 /** Reads and writes the files of this feature in the state directory. */
 import { readFile } from "node:fs/promises"
 
-import { replaceFile } from "@coterie/membership/replaceFile"
+import { replaceFile } from "@coterie/membership/internal/replaceFile"
 import { Effect, type Schema } from "effect"
 
 import { AgentFailed } from "../../../AgentFailed.ts"

@@ -9,7 +9,7 @@ import { readdir, readFile, rm, stat } from "node:fs/promises"
 import { join } from "node:path"
 
 import { Membership, PeerCall, PeerCalls } from "@coterie/membership"
-import { replaceFile } from "@coterie/membership/replaceFile"
+import { replaceFile } from "@coterie/membership/internal/replaceFile"
 import { Clock, Effect, Schema, Semaphore } from "effect"
 
 import { ifMissing } from "../../../runtime/engines/attempt.ts"

@@ -1,7 +1,7 @@
 /** `coterie shards` and `coterie shard`: where the shards of users' processes are, and why. */
 import type { ShardArrival, ShardList, ShardPlace, ShardSpace } from "@coterie/rebalancer"
-import { ShardListReport, ShardReport, ShardsReport } from "@coterie/rebalancer/api/ShardsApi"
-import { ShardsGroup } from "@coterie/rebalancer/api/ShardsApi"
+import { ShardListReport, ShardReport, ShardsReport } from "@coterie/rebalancer/internal/ShardsApi"
+import { ShardsGroup } from "@coterie/rebalancer/internal/ShardsApi"
 import { Effect, Option } from "effect"
 
 import { type Agent, ask, ifNothingAnswers } from "../../../cli/client/askAgent.ts"

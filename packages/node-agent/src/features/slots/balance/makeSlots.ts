@@ -87,8 +87,7 @@ export const makeSlots = Effect.fnUntraced(function* (engine: ValkeyEngine, conf
         // The operator can overrule the wait for a replica, but only once the drain has begun.
         Effect.provideService(AllowsNoReplica, true)
       ),
-    checkDrain: (shard, drains) =>
-      Effect.flatMap(drainingWith(shard, drains), (shards) => mover.checkDrain?.(shards) ?? Effect.undefined)
+    checkDrain: (shard, drains) => Effect.flatMap(drainingWith(shard, drains), (shards) => mover.checkDrain(shards))
   } satisfies Slots["Service"]
 })
 
@@ -102,7 +101,7 @@ const followReloads = Effect.fnUntraced(function* (
   yield* onReload((next: SlotsConfig, changed) =>
     changed.some((key) => isWithin(key, "rebalancer") || isWithin(key, engine.path.join(".")))
       ? Effect.map(valkeyOptions(valkeyEngine(next) ?? engine, next.rebalancer), (options) =>
-          Effect.andThen(cluster.reconfigure?.(options) ?? Effect.void, SubscriptionRef.set(settings, next.rebalancer))
+          Effect.andThen(cluster.reconfigure(options), SubscriptionRef.set(settings, next.rebalancer))
         )
       : Effect.succeed(Effect.void)
   )

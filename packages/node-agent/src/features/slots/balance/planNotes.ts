@@ -21,14 +21,10 @@ export const planNotes = Effect.fnUntraced(
     const addresses = (yield* cluster.shards)
       .filter(({ primary }) => givers.has(primary))
       .flatMap((shard) => (shard.servers ?? []).flatMap(({ address, isOnline }) => (isOnline ? [address] : [])))
-    const [found] = yield* Effect.partition(
-      addresses,
-      (address) => servers.shardChannels?.(address) ?? Effect.succeed({ count: 0, names: [] }),
-      { concurrency: 8 }
-    )
+    const [found] = yield* Effect.partition(addresses, (address) => servers.shardChannels(address), { concurrency: 8 })
     const named = new Set(found.flatMap(({ names = [] }) => names.filter((name) => moving.has(keySlot(name).slot))))
     const unnamed = found.reduce((sum, { count, names }) => sum + (names === undefined ? count : 0), 0)
-    const estimated = yield* cluster.nodeLoadsOnly ?? Effect.succeed([])
+    const estimated = yield* cluster.nodeLoadsOnly
     return [
       named.size > 0 &&
         `the plan moves ${plural(named.size, "shard channel")} with subscribers (${fewOf([...named].toSorted())}); ${resubscribe}`,

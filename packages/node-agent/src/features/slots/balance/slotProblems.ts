@@ -64,7 +64,7 @@ export const makeSlotProblems = Effect.fnUntraced(function* (
     return mover.forgetFailures
   })
   const retryHere = Effect.asVoid(Effect.andThen(forget, PubSub.publish(retried, undefined)))
-  const ownLargeKeys = mover.largeKeySlots ?? Effect.succeed([])
+  const ownLargeKeys = mover.largeKeySlots
   const leadersMode = yield* shareFromLeader(modeCall, () => mode)
   const leadersLargeKeys = yield* shareFromLeader(largeKeysCall, () => ownLargeKeys)
   const leadersProblem = yield* shareFromLeader(problemCall, () => Effect.map(own, (one) => one ?? null))
@@ -122,7 +122,7 @@ const explainPin = Effect.fnUntraced(function* (
   { readiness }: SlotMover["Service"],
   { from, slot, to }: Extract<UnmetOrder, { _tag: "pin" }>
 ) {
-  const found = readiness && (yield* Effect.orElseSucceed(readiness, () => undefined))
+  const found = yield* Effect.orElseSucceed(readiness, () => undefined)
   const wait = found?.waits.find(({ shard, sources }) => shard === to && sources.includes(from))
   return wait === undefined
     ? `slot ${slot} is pinned to a primary that has no room for it: raise maxmemory there, or unpin the slot`

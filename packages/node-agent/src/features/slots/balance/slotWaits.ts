@@ -3,7 +3,7 @@
  * `status`.
  */
 import { Membership, PeerCall } from "@coterie/membership"
-import { makeSteadyCache } from "@coterie/membership/steadyCache"
+import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
 import type { SlotMover, ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
 import { Effect, Schedule, Schema } from "effect"
 
@@ -45,7 +45,6 @@ export const makeSlotWaits = Effect.fnUntraced(function* (
   const membership = yield* Membership
   const overrides = yield* Overrides
   const fresh = Effect.gen(function* () {
-    if (readiness === undefined) return []
     const topology = { shards: yield* cluster.shards, members: yield* membership.members }
     return waitsIn(yield* readiness, topology.shards, drainingShards(topology, yield* overrides.current))
   }).pipe(Effect.orElseSucceed(() => []))

@@ -1,6 +1,6 @@
 /** What a plan for the slots assumes, and which of its moves are still wanted once that has changed. */
-import type { PlannedMove } from "@coterie/rebalancer/core/plannedMove"
-import type { ClusterSnapshot } from "@coterie/rebalancer/core/planner/snapshot"
+import type { PlannedMove } from "@coterie/rebalancer/internal/core/plannedMove"
+import type { ClusterSnapshot } from "@coterie/rebalancer/internal/core/snapshot"
 
 /** The shards of the cluster, by their ids, and what operators want of them. */
 export interface Assumptions {

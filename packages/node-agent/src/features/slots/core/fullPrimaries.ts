@@ -1,6 +1,6 @@
 /** Primaries that a plan leaves without room. */
-import type { Plan } from "@coterie/rebalancer/core/planner/plan"
-import type { ClusterSnapshot } from "@coterie/rebalancer/core/planner/snapshot"
+import type { Plan } from "@coterie/rebalancer/internal/core/plan"
+import type { ClusterSnapshot } from "@coterie/rebalancer/internal/core/snapshot"
 
 /**
  * One sentence if primaries stay above their limit of memory with every move done; otherwise none. It ends with

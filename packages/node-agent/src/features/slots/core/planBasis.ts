@@ -1,5 +1,5 @@
 /** When a plan for the slots is out of date. */
-import type { Decided } from "@coterie/rebalancer/core/decided"
+import type { Decided } from "@coterie/rebalancer/internal/core/decided"
 
 import type { Shard } from "../../../engines/valkey/health/core/topology.ts"
 

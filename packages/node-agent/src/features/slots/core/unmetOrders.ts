@@ -1,6 +1,6 @@
 /** Drains and pins for which a plan has no move. */
-import type { Plan } from "@coterie/rebalancer/core/planner/plan"
-import type { ClusterSnapshot } from "@coterie/rebalancer/core/planner/snapshot"
+import type { Plan } from "@coterie/rebalancer/internal/core/plan"
+import type { ClusterSnapshot } from "@coterie/rebalancer/internal/core/snapshot"
 
 /** An operator's order that the planner cannot carry out. */
 export type UnmetOrder =

@@ -1,6 +1,6 @@
 /** Follows the roles of a Cluster's servers, and reports every failover. */
 import { Membership, monotonicMillis } from "@coterie/membership"
-import { makeSteadyCache } from "@coterie/membership/steadyCache"
+import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
 import { clusterReading, type Inspection, readFacts } from "@coterie/rebalancer/engine/valkey"
 import { Duration, Effect, Schedule, Semaphore } from "effect"
 

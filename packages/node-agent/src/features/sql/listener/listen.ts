@@ -2,7 +2,7 @@
 import { randomBytes } from "node:crypto"
 import { createServer, isIPv4, type Server, type Socket } from "node:net"
 
-import { formatHostPort } from "@coterie/membership/hostPort"
+import { formatHostPort } from "@coterie/membership/internal/hostPort"
 import { Effect, Exit, Fiber, FiberSet, Schema, Scope } from "effect"
 
 import { CliFailure, exitCode, usageError } from "../../../cli/exit.ts"

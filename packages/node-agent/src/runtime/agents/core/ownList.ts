@@ -1,5 +1,5 @@
 /** Which list of agents this agent uses: that of its configuration, or one that the agents' leader has stored. */
-import { holdsVote, type VoterList } from "@coterie/election/core/voterList"
+import { holdsVote, type VoterList } from "@coterie/election/internal/core/voterList"
 
 /** An agent, and where the others reach it. */
 export interface Peer {

@@ -28,7 +28,8 @@ export const twoLeaders = rule({
   detect: ({ leaders }: { readonly leaders: ReadonlyArray<string> }) =>
     leaders.length < 2 ? [] : [about(listed(leaders.toSorted()))],
   summary: ({ subject }) => `the agents ${subject} lead at the same time`,
-  remedy: () => "run coterie why leader at each of them, and give all agents the same voters, election settings and lease store",
+  remedy: () =>
+    "run coterie why leader at each of them, and give all agents the same voters, election settings and lease store",
   page: {
     meaning:
       "Several agents act as the leader, so they may make conflicting moves. The agents' configurations differ, or a state directory or the lease store has lost data.",

@@ -9,10 +9,10 @@ import { assert, it } from "@effect/vitest"
 import { Context, Effect, Exit, Fiber, Layer, Metric, Random, References, Scope } from "effect"
 import { TestClock } from "effect/testing"
 
-import { AgentServices, builtInAgent } from "../../../builtInAgent.ts"
-import { configFrom } from "../../../AgentConfig.ts"
 import type { Status } from "../../../../src/runtime/status/Status.ts"
+import { configFrom } from "../../../AgentConfig.ts"
 import { findTroubles } from "../../../builtIn.ts"
+import { AgentServices, builtInAgent } from "../../../builtInAgent.ts"
 import { temporaryFolder } from "../../../temporaryFolder.ts"
 
 const voters = ["n1", "n2", "n3"]

@@ -34,7 +34,7 @@ describe("right after handovers", () => {
       yield* looks(3)
       yield* run(["leader", "db", "--transfer", "n1"])
       const { locality, store } = agentAt("n1")
-      assert(locality !== undefined && store !== undefined)
+      assert(locality !== undefined)
       yield* locality.setStance("draining")
       yield* locality.evaluateNow
       const { leader, term } = yield* world.leadership("db")

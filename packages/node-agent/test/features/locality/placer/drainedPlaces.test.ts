@@ -1,8 +1,8 @@
 import { assert, it } from "@effect/vitest"
 import { Effect, Schedule } from "effect"
 
-import { AgentServices } from "../../../builtInAgent.ts"
 import { withAgent } from "../../../api/withAgent.ts"
+import { AgentServices } from "../../../builtInAgent.ts"
 
 const isDrained = (found: ReadonlyArray<string>) => found.includes("r2 draining")
 

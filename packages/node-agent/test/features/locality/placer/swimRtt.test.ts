@@ -4,10 +4,10 @@ import { withVirtualTime } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, Logger, Schedule } from "effect"
 
-import { configFrom } from "../../../AgentConfig.ts"
 import { ApiServer } from "../../../../src/api/ApiServer.ts"
-import { builtInAgent } from "../../../builtInAgent.ts"
 import type { RttReport } from "../../../../src/features/locality/responses.ts"
+import { configFrom } from "../../../AgentConfig.ts"
+import { builtInAgent } from "../../../builtInAgent.ts"
 import { runCommand } from "../../../cli/localityFleet.ts"
 import { temporaryFolder } from "../../../temporaryFolder.ts"
 

@@ -1,4 +1,4 @@
-import { nothingDecided } from "@coterie/rebalancer/core/decided"
+import { nothingDecided } from "@coterie/rebalancer/internal/core/decided"
 import { assert, it } from "@effect/vitest"
 import { Context, Effect } from "effect"
 

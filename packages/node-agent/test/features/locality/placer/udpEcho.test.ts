@@ -3,8 +3,8 @@ import { StaticMembership } from "@coterie/membership"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Duration, Effect, Layer, Metric, Schedule } from "effect"
 
-import { configFrom } from "../../../AgentConfig.ts"
 import { udpEcho } from "../../../../src/features/locality/placer/udpEcho.ts"
+import { configFrom } from "../../../AgentConfig.ts"
 import { freePorts } from "../../../e2e/AgentProcess.ts"
 
 const secret = "a secret of the whole cluster"

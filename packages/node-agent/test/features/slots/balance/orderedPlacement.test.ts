@@ -1,5 +1,5 @@
 import { Membership } from "@coterie/membership"
-import { nothingDecided } from "@coterie/rebalancer/core/decided"
+import { nothingDecided } from "@coterie/rebalancer/internal/core/decided"
 import { assert, it } from "@effect/vitest"
 import { Context, Effect } from "effect"
 

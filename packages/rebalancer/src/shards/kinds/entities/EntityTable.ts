@@ -6,7 +6,7 @@
  * key stays in the table until its finalizers have ended, and its calls wait.
  */
 import { monotonicMillisOf } from "@coterie/membership"
-import { type Alarm, makeAlarm } from "@coterie/membership/alarm"
+import { type Alarm, makeAlarm } from "@coterie/membership/internal/alarm"
 import { Cause, type Clock, Context, Effect, Exit, Latch, Metric, Scope } from "effect"
 
 import { type NoAnswer, notMine } from "../../calls/Attempt.ts"

@@ -1,5 +1,5 @@
 /** The types of a kind whose methods an `RpcGroup` declares. Loading `effect/rpc` is slow, so only its types are used. */
-import type { TimeInput } from "@coterie/membership/options"
+import type { TimeInput } from "@coterie/membership/internal/options"
 import type { Effect, Scope, Stream } from "effect"
 import type { Rpc, RpcGroup } from "effect/rpc"
 

@@ -1,6 +1,6 @@
 /** The owner's side of a kind with `rpcs`: it runs each call and each stream at the entity of its key. */
-import { type Alarm, makeAlarm } from "@coterie/membership/alarm"
-import { checkLayerOptions, duration, timeProblem } from "@coterie/membership/options"
+import { type Alarm, makeAlarm } from "@coterie/membership/internal/alarm"
+import { checkLayerOptions, duration, timeProblem } from "@coterie/membership/internal/options"
 import { Cause, Clock, Context, Duration, Effect, Function, Predicate, Schema, type Scope, Stream } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
 

@@ -5,7 +5,7 @@
  */
 import type { EngineMember, EngineReading } from "@coterie/election"
 import { quorumSize } from "@coterie/election/rules"
-import { type Client, clientFor, clusterCommand, serverCommand } from "@coterie/rebalancer/core/valkeyCommands"
+import { type Client, clientFor, clusterCommand, serverCommand } from "@coterie/rebalancer/internal/core/valkeyCommands"
 
 import type { Rearrange } from "../../../../runtime/engines/core/sharedFacts.ts"
 import { type FailureDomain, placeOf } from "../../../../runtime/engines/core/survival.ts"
