@@ -65,7 +65,7 @@ export const checkJobsOptions = Effect.fnUntraced(function* (input: OpenJobsOpti
 const periodRange = { minimum: Duration.millis(100), maximum: Duration.days(366) }
 
 /** What is wrong with a job's period, if anything. */
-export const periodProblem = (options: {
+const periodProblem = (options: {
   readonly period: Duration.Duration
 }): ReturnType<typeof wrongOption> | undefined =>
   Duration.between(options.period, periodRange)

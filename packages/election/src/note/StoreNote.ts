@@ -28,7 +28,7 @@ const note = "text"
 
 const make = Effect.fnUntraced(function* (name: string) {
   const store = yield* LeaseStore
-  const { notes, system } = store
+  const { notes } = store
   const open = Effect.gen(function* () {
     const { check, token } = yield* LeaderLease
     /** A call that failed may have been done: whoever asks again finds out. */

@@ -2,7 +2,7 @@
  * What every layer of `LeaseStore` must do. Run each case with the store as a service; cases use names of their own, so
  * they may share one.
  */
-import { broken, type ContractCase, expect, notApplicable } from "@coterie/membership/testing"
+import { broken, type ContractCase, expect } from "@coterie/membership/testing"
 import { Effect, Random } from "effect"
 
 import { type LeaseNotes, LeaseStore } from "../stores/LeaseStore.ts"

@@ -61,7 +61,7 @@ const Content = Schema.fromJsonString(
 )
 
 /** The list of the configuration, for good. */
-export const configuredList = (config: RuntimeConfig): KeptAgents => {
+const configuredList = (config: RuntimeConfig): KeptAgents => {
   const { election, membership, node } = config
   const voters = election.strategy === "voters" ? votersOf(config).map((id) => ({ id })) : []
   const configured = { version: 0, peers: membership.peers, voters }

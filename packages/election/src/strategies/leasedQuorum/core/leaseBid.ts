@@ -53,7 +53,7 @@ export const query = (state: LeasedQuorumState, nowMillis: number): Step => [
  * Whether to query this member now. Under a stable leader the responses don't change, so each member is queried only
  * every third round. Once a renewal is missing, it is queried in every round.
  */
-export const needsQuery = (state: LeasedQuorumState, id: string, nowMillis: number): boolean => {
+const needsQuery = (state: LeasedQuorumState, id: string, nowMillis: number): boolean => {
   const { deadAfterMillis, heartbeatMillis, leaseMillis } = state.timing
   // The extra half round allows for late timers and responses.
   const rounds = (count: number): number => (count + 0.5) * heartbeatMillis

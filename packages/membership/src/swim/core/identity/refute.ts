@@ -23,7 +23,7 @@ import { onRival, outlive } from "./identity.ts"
 export type SelfRow = "nothing" | "answer" | "refute" | "renew" | "outlive" | "rival"
 
 /** The row for a fact about this node, which is not leaving. */
-export const selfRowFor = (self: MemberRecord, fact: MemberFact): SelfRow => {
+const selfRowFor = (self: MemberRecord, fact: MemberFact): SelfRow => {
   const process = compareProcesses(fact, self)
   if (process < 0) return fact.kind === "alive" && fact.generation === self.generation ? "rival" : "answer"
   if (process > 0) return fromAnother(fact)

@@ -51,7 +51,7 @@ export const letGoOverdue = (turn: HostTurn, shard: number, hosted: HostedShard)
 }
 
 /** Whether the shard may run elsewhere already, though its work here has not ended. */
-export const wasLetGo = ({ letGoAtMillis, phase }: HostedShard): boolean =>
+const wasLetGo = ({ letGoAtMillis, phase }: HostedShard): boolean =>
   phase === "ending" && letGoAtMillis === Number.POSITIVE_INFINITY
 
 const letGo = (turn: HostTurn, shard: number): void => {
