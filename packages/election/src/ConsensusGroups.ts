@@ -352,7 +352,7 @@ export class ConsensusGroups extends Context.Service<
     /** If this service combines several engines (see `combineGroups`): the abilities of the engine that runs the group. */
     engineOf?(group: string): EngineAbilities | undefined
   }
->()("@coterie/election/internal/ConsensusGroups") {}
+>()("@coterie/election/ConsensusGroups") {}
 
 /** The abilities of the engine that runs the group. For a single engine, that is the service itself. */
 export const abilitiesFor = (groups: ConsensusGroups["Service"], group: string): EngineAbilities =>

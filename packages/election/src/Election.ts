@@ -132,4 +132,4 @@ export class Election extends Context.Service<
      */
     readonly explainWait?: Effect.Effect<string | undefined> | undefined
   }
->()("@coterie/election/internal/Election") {}
+>()("@coterie/election/Election") {}

@@ -94,7 +94,7 @@ describe("placement passes over a replica", () => {
     )
     return Effect.provide(
       endsAt("n2"),
-      LeaderLocality.layer({ mode: "act" }).pipe(
+      LeaderLocality.layer({ mode: "act", policy: "nearestPeer" }).pipe(
         Layer.provide([probe, combineGroups({ main })]),
         Layer.provideMerge(InMemoryGroups.layer(world))
       )

@@ -20,7 +20,7 @@ const start = (options, inputs = {}) => {
 
 it.effect("warns of an option that the policy ignores, unless it has its default", () =>
   Effect.gen(function* () {
-    assert.include((yield* start({ preference: ["b"] })).join(), "nearestPeer ignores preference")
+    assert.include((yield* start({ preference: ["b"] })).join(), "quorumLatency ignores preference")
     assert.isEmpty(yield* start({ preference: [], settle: "1m" }))
   })
 )

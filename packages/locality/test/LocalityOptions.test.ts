@@ -6,13 +6,13 @@ import { LocalityOptions } from "../src/index.ts"
 const decode = Schema.decodeUnknownSync(LocalityOptions)
 
 describe("LocalityOptions", () => {
-  it("the defaults are those of the seed, and only advise", () => {
+  it("the defaults place leaders by quorumLatency, and only advise", () => {
     const options = LocalityOptions.make({})
     assert.deepStrictEqual(
       [options.interval, options.rttThreshold, options.cooldown, options.probeTimeout].map(Duration.toMillis),
       [90_000, 100, 600_000, 3000]
     )
-    assert.deepInclude(options, { probesPerRound: 3, mode: "advise", policy: "nearestPeer", history: 1000 })
+    assert.deepInclude(options, { probesPerRound: 3, mode: "advise", policy: "quorumLatency", history: 1000 })
   })
   it("the defaults of quorumLatency are patient", () => {
     const options = LocalityOptions.make({})

@@ -106,4 +106,4 @@ export class Membership extends Context.Service<
     /** Replaces this node's labels and spreads them. Fails with `MetadataInvalid` when they exceed the bounds. */
     setMetadata(metadata: Metadata): Effect.Effect<void, MetadataInvalid>
   }
->()("@coterie/membership/internal/Membership") {}
+>()("@coterie/membership/Membership") {}

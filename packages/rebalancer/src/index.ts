@@ -105,8 +105,7 @@ export {
   Decision,
   type DecisionBatch,
   DecisionRefused,
-  Decisions,
-  Decisions as Overrides,
+  Overrides,
   DecisionsUnavailable
-} from "./overrides/Decisions.ts"
-export { LeaderDecisions, LeaderDecisions as LeaderOverrides } from "./overrides/LeaderDecisions.ts"
+} from "./overrides/Overrides.ts"
+export { LeaderOverrides } from "./overrides/LeaderOverrides.ts"

@@ -1,9 +1,9 @@
-import { untilAborted } from "@coterie/election/internal/untilAborted"
 /**
  * Shards for programs that do not use Effect: an async function that runs for each shard, in one process at a time.
  *
- * The options say how the processes find each other, and nothing else needs to be set up. It is built on a `ShardKind`.
+ * The options say how the processes find each other, and nothing else needs to be set up.
  */
+import { untilAborted } from "@coterie/election/internal/untilAborted"
 import { untilProcessStops } from "@coterie/election/internal/untilProcessStops"
 import type { OptionsInput } from "@coterie/membership/internal/options"
 import { layerLogger } from "@coterie/membership/internal/programLogger"

@@ -9,10 +9,9 @@ import {
   RebalancerOptions,
   SweepDecision
 } from "../src/index.ts"
-import { balanced, clusterOf, makeWorld, samples, withOwnMetrics } from "./support/world.ts"
+import { balanced, clusterOf, makeWorld, samples, settle, withOwnMetrics } from "./support/world.ts"
 
 const reasonOf = ({ action }: SweepDecision) => (action._tag === "Skipped" ? action.reason : action._tag)
-const settle = Effect.yieldNow.pipe(Effect.repeat({ times: 20 }))
 
 describe("a sweep", () => {
   it.effect("of an imbalanced cluster dispatches moves, all of them away from the hot node", () =>
@@ -192,8 +191,8 @@ describe("a dispatch", () => {
       yield* rebalancer.sweepOnce
       yield* rebalancer.sweepOnce
       assert.deepStrictEqual(yield* samples("rebalancer_pending_moves"), { "": 4 })
-      assert.deepStrictEqual(yield* samples("rebalancer_moves_total"), { "kind=replica,outcome=refused": 8 })
-      assert.deepStrictEqual(yield* samples("rebalancer_loop_errors_total"), { "kind=dispatch": 8 })
+      assert.deepStrictEqual(yield* samples("rebalancer_moves_total"), { "kind=replica,outcome=refused": 4 })
+      assert.deepStrictEqual(yield* samples("rebalancer_loop_errors_total"), { "kind=dispatch": 4 })
     }).pipe(withOwnMetrics)
   )
 

@@ -14,9 +14,6 @@ const anchorOf = (heading: string): string =>
 const anchorsOf = (page: string): ReadonlySet<string> =>
   new Set([...read(page).matchAll(/^#+ (.+)$/gm)].map(([, heading = ""]) => anchorOf(heading)))
 
-/** New users never had 0.1, so all that concerns it stands on this page, out of their way. */
-const history = "upgrading-from-0.1.md"
-
 describe("the pages' links", () => {
   const files = repositoryFiles()
   const exists = (path: string): boolean =>
@@ -56,17 +53,9 @@ describe("the pages' links", () => {
     const index = read("docs/README.md")
     const missing = files
       .flatMap((path) => /^docs\/(.+\.md)$/.exec(path)?.[1] ?? [])
-      .filter((path) => path !== "README.md" && path !== history && !index.includes(`(${path})`))
+      .filter((path) => path !== "README.md" && !index.includes(`(${path})`))
       .filter((path) => !read("docs/api/README.md").includes(`(${path.replace(/^api\//, "")})`))
     assert.deepStrictEqual(missing, [])
-  })
-
-  it("reach the page about 0.1 only from the upgrade guide and the changelogs", () => {
-    const linking = files.filter((path) => path.endsWith(".md") && read(path).includes(history))
-    assert.deepStrictEqual(
-      linking.filter((path) => !path.endsWith("/CHANGELOG.md")),
-      ["docs/upgrading.md"]
-    )
   })
 })
 
@@ -79,7 +68,7 @@ describe("the pages", () => {
     assert.deepStrictEqual(installing, ["README.md"])
   })
 
-  it("tell of earlier releases only in the guides to upgrading", () => {
+  it("tell of earlier releases only in the guide to upgrading", () => {
     const telling = pages().filter((page) => /earlier release|(in|from|of) 0\.1\b(?! m?s)/i.test(written(page)))
     assert.deepStrictEqual(
       telling.filter((page) => !page.startsWith("docs/upgrading")),

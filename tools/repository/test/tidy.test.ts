@@ -130,7 +130,10 @@ describe("repository", () => {
     const missing = sources.flatMap((path) =>
       services(read(path)).flatMap(({ name }) => {
         const makesLayer = new RegExp(`Layer\\.(effect|succeed|sync|scoped)\\(\\s*${name}\\b|\\b${name}\\.of\\(`)
-        const layered = sources.filter((_, index) => makesLayer.test(code[index] ?? ""))
+        // Another package may have a service of the same name.
+        const others = sources.filter((one, index) => one !== path && code[index].includes(`class ${name} extends`))
+        const isOthers = (one) => others.some((other) => packageOf(other) === packageOf(one))
+        const layered = sources.filter((one, index) => makesLayer.test(code[index]) && !isOthers(one))
         const contract = `${packageOf(path)}/src/testing/${name.charAt(0).toLowerCase()}${name.slice(1)}Contract.ts`
         return layered.length < 2 || files.includes(contract)
           ? []

@@ -65,9 +65,7 @@ export const checkJobsOptions = Effect.fnUntraced(function* (input: OpenJobsOpti
 const periodRange = { minimum: Duration.millis(100), maximum: Duration.days(366) }
 
 /** What is wrong with a job's period, if anything. */
-const periodProblem = (options: {
-  readonly period: Duration.Duration
-}): ReturnType<typeof wrongOption> | undefined =>
+const periodProblem = (options: { readonly period: Duration.Duration }): ReturnType<typeof wrongOption> | undefined =>
   Duration.between(options.period, periodRange)
     ? undefined
     : wrongOption(options, "period", "must be 100 ms to 366 days")

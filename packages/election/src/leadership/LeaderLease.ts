@@ -66,4 +66,4 @@ export class LeaderLease extends Context.Service<
      */
     readonly remaining: Effect.Effect<Duration.Duration>
   }
->()("@coterie/election/internal/LeaderLease") {}
+>()("@coterie/election/LeaderLease") {}

@@ -11,7 +11,7 @@ import { Clock, Context, Effect, Layer } from "effect"
 
 /** The total time that the machine has been suspended since some fixed moment, in ms. It never decreases. Default 0. */
 export const SuspendClock: Context.Reference<{ readonly suspendedMillis: () => number }> = Context.Reference(
-  "@coterie/election/internal/SuspendClock",
+  "@coterie/election/SuspendClock",
   { defaultValue: () => ({ suspendedMillis: () => 0 }) }
 )
 

@@ -31,7 +31,7 @@ export class LeaderNote extends Context.Service<
      */
     readonly open: Effect.Effect<OpenNote, LeadershipLost, LeaderLease | Scope.Scope>
   }
->()("@coterie/election/internal/LeaderNote") {
+>()("@coterie/election/LeaderNote") {
   /** An in-memory note that is lost when the process ends, for tests and for a single node. */
   static readonly layerMemory: Layer.Layer<LeaderNote> = Layer.effect(
     LeaderNote,

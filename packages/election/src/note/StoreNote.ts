@@ -1,5 +1,5 @@
 /** `LeaderNote` stored with the lease of a `LeaseElection`. It is as durable as that store. */
-import { checkLayerOptions, OptionInvalid } from "@coterie/membership/internal/options"
+import { checkLayerOptions } from "@coterie/membership/internal/options"
 import { Effect, Layer, Schema } from "effect"
 
 import { LeaderLease, type LeadershipLost } from "../leadership/LeaderLease.ts"

@@ -111,7 +111,7 @@ export class LeaseStore extends Context.Service<
      */
     readonly mayLoseWrites?: boolean
   }
->()("@coterie/election/internal/LeaseStore") {
+>()("@coterie/election/LeaseStore") {
   /** Leases in this process, for tests and demos: contenders share the one layer. */
   static readonly layerMemory: Layer.Layer<LeaseStore> = Layer.effect(
     LeaseStore,

@@ -94,4 +94,4 @@ export class PeerCalls extends Context.Service<
     /** Present when the transport can carry streams. */
     readonly streams?: PeerStreams
   }
->()("@coterie/membership/internal/PeerCalls") {}
+>()("@coterie/membership/PeerCalls") {}

@@ -62,4 +62,4 @@ export class HeartbeatTransport extends Context.Service<
     /** Long-lived streams at the same address, for `PeerCalls.streams`. */
     readonly streams?: StreamPort | undefined
   }
->()("@coterie/membership/internal/HeartbeatTransport") {}
+>()("@coterie/membership/HeartbeatTransport") {}

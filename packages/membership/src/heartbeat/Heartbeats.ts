@@ -73,4 +73,4 @@ export class Heartbeats extends Context.Service<
     /** Adds a piggyback until the scope closes. Dies when the name is taken. */
     ride(rider: HeartbeatPiggyback): Effect.Effect<void, never, Scope.Scope>
   }
->()("@coterie/membership/internal/Heartbeats") {}
+>()("@coterie/membership/Heartbeats") {}

@@ -186,4 +186,4 @@ export class Swim extends Context.Service<
     /** The keys, for their rotation; undefined in plaintext. */
     readonly keyring: Keyring | undefined
   }
->()("@coterie/membership/internal/Swim") {}
+>()("@coterie/membership/Swim") {}

@@ -75,4 +75,4 @@ export class SwimTransport extends Context.Service<
     /** Long-lived streams at the same address, for `PeerCalls.streams`. */
     readonly streams?: StreamPort | undefined
   }
->()("@coterie/membership/internal/SwimTransport") {}
+>()("@coterie/membership/SwimTransport") {}

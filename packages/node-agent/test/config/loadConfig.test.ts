@@ -159,7 +159,7 @@ const mistakes: Readonly<Record<string, readonly [string, ReadonlyArray<string>]
   "tokens that nobody needs": [
     "cluster: prod\napi: { tokens_file: tokens, allowRemoteChanges: true }\n",
     [
-      "$:2:47  api.allowRemoteChanges: cannot be combined with tokens_file: give operators a token with the role operator"
+      "$:2:49  api.allowRemoteChanges: cannot be combined with tokens_file: give operators a token with the role operator"
     ]
   ],
   "a file without tokens": [

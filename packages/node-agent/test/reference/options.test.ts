@@ -71,7 +71,6 @@ const listed = [
   ["`LeaderLocality`", "locality/src/LocalityOptions.ts", "LocalityOptions"],
 
   ["`Rebalancer`", "rebalancer/src/sweep/RebalancerOptions.ts", "RebalancerOptions"],
-  ["`weights` of `Rebalancer`", "rebalancer/src/sweep/RebalancerOptions.ts", "LoadWeights"],
   ["The planner", "rebalancer/src/planner/PlannerOptions.ts", "PlannerOptions"],
   ["A snapshot", "rebalancer/src/planner/core/model/snapshot.ts", "ClusterSnapshot"],
   ["A node of a snapshot", "rebalancer/src/planner/core/model/snapshot.ts", "SnapshotNode"],

@@ -8,7 +8,7 @@ import { keepRunning } from "@coterie/membership/internal/keepRunning"
 import { Clock, Effect, Fiber, Schema, Stream } from "effect"
 
 import { decide } from "./core/decided.ts"
-import { applyBatch, type Decided, Decision, type DecisionRefused, DecisionsUnavailable } from "./Decisions.ts"
+import { applyBatch, type Decided, Decision, type DecisionRefused, DecisionsUnavailable } from "./Overrides.ts"
 import {
   addBatchId,
   type PauseLeft,

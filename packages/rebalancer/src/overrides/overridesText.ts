@@ -2,7 +2,7 @@
 import { Clock, Effect, Option, Schema } from "effect"
 
 import { nothingDecided } from "./core/decided.ts"
-import { Decided, DecisionRefused, DecisionsUnavailable } from "./Decisions.ts"
+import { Decided, DecisionRefused, DecisionsUnavailable } from "./Overrides.ts"
 
 const Document = Schema.fromJsonString(Schema.Record(Schema.String, Schema.Json))
 const decodeDocument = Schema.decodeUnknownEffect(Document)

@@ -3,7 +3,7 @@ import { LeaderLease } from "@coterie/election"
 import { Effect, Option } from "effect"
 
 import { nothingDecided } from "../overrides/core/decided.ts"
-import { type Decided, Decisions } from "../overrides/Decisions.ts"
+import { type Decided, Overrides } from "../overrides/Overrides.ts"
 import { withDrains } from "../planner/core/model/backlog.ts"
 import { onlyEmptying, targetOf } from "./core/steps.ts"
 import type { RebalancerOptions } from "./RebalancerOptions.ts"
@@ -13,7 +13,7 @@ import { countFailure, dispatching, skip, type SweepOutcome, truncateDetail } fr
 export const readOverrides = Effect.fnUntraced(function* ({
   readTimeout
 }: RebalancerOptions): Effect.fn.Return<Pick<Decided, "drained" | "paused"> | undefined> {
-  const decisions = yield* Effect.serviceOption(Decisions)
+  const decisions = yield* Effect.serviceOption(Overrides)
   if (Option.isNone(decisions)) return nothingDecided
   const read = yield* Effect.result(Effect.timeout(decisions.value.read, readTimeout))
   if (read._tag === "Success") return read.success

@@ -1,4 +1,4 @@
-export { decisionsContract } from "./decisionsContract.ts"
+export { overridesContract } from "./overridesContract.ts"
 export { makeDispatcherContract, migrationDispatcherContract } from "./migrationDispatcherContract.ts"
 export { layerRecordingDispatcher } from "./recordingDispatcher.ts"
 export { plannerContract } from "./plannerContract.ts"

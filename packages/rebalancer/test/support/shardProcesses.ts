@@ -5,7 +5,7 @@ import { makeMemoryNetwork } from "@coterie/membership/testing"
 import { Context, Deferred, Duration, Effect, Fiber, Layer } from "effect"
 import { TestClock } from "effect/testing"
 
-import { Decisions, ShardDirectory, type ShardsOptionsInput } from "../../src/index.ts"
+import { Overrides, ShardDirectory, type ShardsOptionsInput } from "../../src/index.ts"
 import { BareShards } from "./BareShards.ts"
 
 /** How many shards there are. */
@@ -43,7 +43,7 @@ export const makeGround = Effect.fnUntraced(function* (voters: ReadonlyArray<str
 /** A cluster whose voters are the given nodes; its processes stop with the scope, all at once. */
 export const makeShardsCluster = Effect.fnUntraced(function* (voters: ReadonlyArray<string>) {
   const { ground, setLinks } = yield* makeGround(voters)
-  const decisions = Context.get(yield* Layer.build(Decisions.layerMemory), Decisions)
+  const decisions = Context.get(yield* Layer.build(Overrides.layerMemory), Overrides)
   const processes = new Set<Effect.Effect<void>>()
   yield* Effect.addFinalizer(() => finish(Effect.all(processes, { concurrency: "unbounded" })))
 
@@ -60,7 +60,7 @@ export const makeShardsCluster = Effect.fnUntraced(function* (voters: ReadonlyAr
     }).pipe(
       Effect.provide(
         Layer.merge(BareShards.layer({ name: "rooms", shards: count, ...options }), ShardDirectory.layer()).pipe(
-          Layer.provide([ground(self), Layer.succeed(Decisions, decisions)])
+          Layer.provide([ground(self), Layer.succeed(Overrides, decisions)])
         )
       ),
       Effect.forkDetach

@@ -53,6 +53,9 @@ export const makeWorld = Effect.fnUntraced(function* ({
   return { context, dispatched: Ref.get(dispatched), gate, rebalancer: Context.get(context, Rebalancer), snapshot }
 })
 
+/** Lets a sweep and its dispatches get as far as they can without time passing. */
+export const settle = Effect.repeat(Effect.yieldNow, { times: 20 })
+
 /** Samples of a metric by their labels: `{ "": 3 }`, or `{ "kind=dispatch": 1 }`. */
 export const samples = (name: string): Effect.Effect<Record<string, number>> =>
   Effect.map(Metric.snapshot, (metrics) =>

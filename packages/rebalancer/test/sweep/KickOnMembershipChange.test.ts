@@ -5,7 +5,7 @@ import { TestClock } from "effect/testing"
 
 import { layerKickOnMembershipChange, Rebalancer, RebalancerOptions } from "../../src/index.ts"
 import { makeMembership } from "../support/membership.ts"
-import { balanced, clusterOf, makeWorld } from "../support/world.ts"
+import { clusterOf, makeWorld, settle } from "../support/world.ts"
 
 const countKicks = Effect.fnUntraced(function* (
   transitions: ReadonlyArray<readonly [string, MemberState]>,
@@ -79,7 +79,7 @@ describe("an elastic cluster", () => {
   it.effect("gives a fourth node load within 3 s of its arrival, with an interval of 300 s", () =>
     Effect.gen(function* () {
       const { context, dispatched, rebalancer, snapshot } = yield* makeWorld({
-        cluster: balanced,
+        cluster: clusterOf("111122223333"),
         options: { interval: Duration.seconds(300) }
       })
       const membership = yield* makeMembership({ "1": "alive", "2": "alive", "3": "alive" })
@@ -92,13 +92,14 @@ describe("an elastic cluster", () => {
       yield* TestClock.adjust("10 seconds")
       assert.deepStrictEqual(yield* rebalancer.recent, [])
 
-      yield* Ref.set(snapshot, Effect.succeed(clusterOf("111222333", [0, 0, 0, 0])))
+      yield* Ref.set(snapshot, Effect.succeed(clusterOf("111122223333", [0, 0, 0, 0])))
       yield* membership.become("4", "alive")
       yield* TestClock.adjust("3 seconds")
+      yield* settle
 
       const moves = yield* dispatched
       assert.isAtLeast(moves.length, 1)
-      assert.isTrue(moves.every(({ target }) => target === "4"))
+      assert.deepStrictEqual(new Set(moves.map(({ target }) => target)), new Set(["4"]))
       assert.deepStrictEqual(
         (yield* rebalancer.recent).map(({ trigger }) => trigger),
         ["kick"]

@@ -15,9 +15,7 @@ import {
   type RebalancerOptionsInput,
   type SnapshotInput
 } from "../../src/index.ts"
-import { samples, withOwnMetrics } from "../support/world.ts"
-
-const settle = Effect.yieldNow.pipe(Effect.repeat({ times: 20 }))
+import { samples, settle, withOwnMetrics } from "../support/world.ts"
 
 const draining = makeSnapshot({
   dimensions: ["cpu", "bytes"],

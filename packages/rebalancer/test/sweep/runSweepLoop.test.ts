@@ -3,7 +3,7 @@ import { Clock, Deferred, Duration, Effect, Fiber, Ref } from "effect"
 import { TestClock } from "effect/testing"
 
 import { Rebalancer } from "../../src/index.ts"
-import { balanced, imbalanced, makeWorld, samples, withOwnMetrics } from "../support/world.ts"
+import { balanced, imbalanced, makeWorld, samples, settle, withOwnMetrics } from "../support/world.ts"
 
 /** A world whose sweeps take as long as the test says, and the start times and triggers of the sweeps so far. */
 const makeTimedWorld = Effect.fnUntraced(function* (interval: Duration.Input, took: Duration.Input = 0) {
@@ -118,7 +118,9 @@ describe("a kick", () => {
       yield* Effect.forkChild(rebalancer.run())
       yield* TestClock.adjust("10 seconds")
       yield* rebalancer.kick
+      yield* settle
       yield* TestClock.adjust("20 seconds")
+      yield* settle
       assert.deepStrictEqual(starts, [10_000, 30_000])
       assert.deepStrictEqual(yield* triggers, ["kick", "tick"])
     })

@@ -141,9 +141,6 @@ export interface SyncRefused {
  */
 export type SyncRefusal = "version" | "not_admitted" | "full" | "not_a_member"
 
-/** Messages of a stream that do a push/pull; a ping over a stream sends a `Ping` and is answered by `Ack` or `NotMe`. */
-export type SyncMessage = SyncRequest | SyncAnswer | SyncPush | SyncRefused
-
 /** Most buckets of a `SyncRequest`. */
 export const bucketsMax = 1024
 

@@ -34,12 +34,6 @@ import type { SyncState } from "./sync/syncState.ts"
 import type { MemberRecord } from "./table/memberRecord.ts"
 import type { MemberTable } from "./table/memberTable.ts"
 
-// The old import path of this file promises these types.
-export type { IdentityCheck } from "./identity/identityState.ts"
-export type { ProbeRound, Relay } from "./probing/probingState.ts"
-export type { Exchange } from "./sync/syncState.ts"
-export type { MemberTable, Trouble } from "./table/memberTable.ts"
-
 /** What a node is doing about its own membership. `superseded`: another process took its name. */
 export type SwimPhase = "joining" | "member" | "leaving" | "left" | "superseded"
 

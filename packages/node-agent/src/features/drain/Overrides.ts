@@ -2,7 +2,7 @@
  * The one service that knows what is drained, pinned and paused. Features ask it, and not the replicated document or
  * the members' labels.
  */
-import type { Decided, Decisions } from "@coterie/rebalancer"
+import type { Decided, Overrides as StoredOverrides } from "@coterie/rebalancer"
 import { Context, type Duration, type Effect, type Stream } from "effect"
 
 /** Holds the operators' overrides for the whole cluster: drains, pins and pauses. */
@@ -24,8 +24,8 @@ export class Overrides extends Context.Service<
      */
     confirmDraining(blocks: (draining: ReadonlySet<string>) => boolean): Effect.Effect<ReadonlySet<string>>
     /** The replicated document, to pass to a library or to change; undefined where the agents keep no overrides. */
-    readonly decisions: Decisions["Service"] | undefined
+    readonly decisions: StoredOverrides["Service"] | undefined
     /** The same, or a failure that says why there is none and what to do. */
-    readonly required: Effect.Effect<Decisions["Service"], string>
+    readonly required: Effect.Effect<StoredOverrides["Service"], string>
   }
 >()("@coterie/node-agent/features/drain/Overrides") {}

@@ -1,5 +1,5 @@
 /** Starts the feature `drain`. */
-import { type Decided, Decisions } from "@coterie/rebalancer"
+import { type Decided, Overrides as StoredOverrides } from "@coterie/rebalancer"
 import { DateTime, Effect, Layer } from "effect"
 
 import { Status } from "../../runtime/status/Status.ts"
@@ -17,11 +17,13 @@ import { makeWorkloads } from "./workloads/makeWorkloads.ts"
 import { watchDrains } from "./workloads/watchDrains.ts"
 
 /**
- * The libraries' layers look for `Decisions`. Without it, a kind's layer or the rebalancer's loop in a later feature
- * would ignore drains.
+ * The libraries' layers look for the library's `Overrides`. Without it, a kind's layer or the rebalancer's loop in a
+ * later feature would ignore drains.
  */
 const forLibraries: Layer.Layer<never, never, Overrides> = Layer.unwrap(
-  Overrides.useSync(({ decisions }) => (decisions === undefined ? Layer.empty : Layer.succeed(Decisions, decisions)))
+  Overrides.useSync(({ decisions }) =>
+    decisions === undefined ? Layer.empty : Layer.succeed(StoredOverrides, decisions)
+  )
 )
 
 /** Provides `Overrides`, `Turns` and `Workloads`, makes this node follow the overrides, and serves their routes. */

@@ -1,7 +1,7 @@
 /** Builds `Overrides` from the replicated document and the members' labels. */
 import { Election } from "@coterie/election"
 import { type Member, Membership } from "@coterie/membership"
-import { type Decided, Decisions, DecisionsUnavailable, LeaderDecisions } from "@coterie/rebalancer"
+import { type Decided, Overrides as StoredOverrides, DecisionsUnavailable, LeaderOverrides } from "@coterie/rebalancer"
 import { nothingDecided } from "@coterie/rebalancer/internal/core/decided"
 import { Context, Duration, Effect, Layer, Option, Result, Schedule, Stream } from "effect"
 
@@ -78,14 +78,14 @@ const openDecisions = Effect.gen(function* () {
       "agents without keys do not accept commands from each other; set membership.keys_file on all nodes"
     )
   const { agents } = yield* PeerNetwork
-  const decisions = LeaderDecisions.layerFrom(() => termFloor(agents.current()))
+  const decisions = LeaderOverrides.layerFrom(() => termFloor(agents.current()))
   const built = yield* Layer.build(Layer.provide(decisions, [note, Layer.succeed(Election, election)]))
-  const service = Context.get(built, Decisions)
+  const service = Context.get(built, StoredOverrides)
   return Result.succeed(stateDisks === undefined ? service : withCauses(service, stateDisks))
-}).pipe(Effect.map((opened): Result.Result<Decisions["Service"], string> => opened))
+}).pipe(Effect.map((opened): Result.Result<StoredOverrides["Service"], string> => opened))
 
 /** A decision that fails names the voters that cannot write. */
-const withCauses = (decisions: Decisions["Service"], disks: StateDisks): Decisions["Service"] => {
+const withCauses = (decisions: StoredOverrides["Service"], disks: StateDisks): StoredOverrides["Service"] => {
   const explain = ({ message }: DecisionsUnavailable) =>
     Effect.flatMap(disks.withCause(message), (detail) => new DecisionsUnavailable({ detail }))
   const decideAll = decisions.decideAll?.bind(decisions)

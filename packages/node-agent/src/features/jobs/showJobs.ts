@@ -1,5 +1,5 @@
-import { checkLeadOptions } from "@coterie/election/internal/electionAt"
 /** `coterie jobs`. */
+import { checkLeadOptions } from "@coterie/election/internal/electionAt"
 import { type JobStatus, readJobStatus, storeToRead } from "@coterie/election/internal/jobStatus"
 import { OptionInvalid } from "@coterie/membership/internal/options"
 import { Clock, Console, Duration, Effect, Option, References, Result, Schema } from "effect"

@@ -5,7 +5,7 @@
  */
 import { askLeader } from "@coterie/election"
 import { monotonicMillis, PeerCall, PeerCalls } from "@coterie/membership"
-import type { Decisions } from "@coterie/rebalancer"
+import type { Overrides } from "@coterie/rebalancer"
 import { Effect, Latch, Option, Result, Schedule, Schema, Semaphore } from "effect"
 
 import { leaderUnavailable, LeaderUnavailable, MutationRefused } from "../../api/problems.ts"
@@ -56,7 +56,7 @@ export const openTurns = Effect.gen(function* () {
     Effect.catchTag(ask(request), "NoLeader", (error) => Effect.fail(leaderUnavailable(error)))
 })
 
-const makeStore = (decisions: Decisions["Service"], intents: Intents) => ({
+const makeStore = (decisions: Overrides["Service"], intents: Intents) => ({
   operations: Effect.map(intents.operations.read, (all) => all ?? []),
   read: intents.restart.read,
   /** A drain is recorded before it begins and until it has ended, so a crash in between leaves none behind. */

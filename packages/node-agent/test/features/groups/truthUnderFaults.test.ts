@@ -62,7 +62,7 @@ describe("right after a fault", () => {
 describe("agents that have a majority and no leader", () => {
   it.effect("are a trouble once an election has had its time", () =>
     Effect.gen(function* () {
-      const fleet = yield* startFleet({ election: { strategy: "voters" } })
+      const fleet = yield* startFleet({ election: { strategy: "voters", lease: "40s" } })
       yield* fleet.looks(1)
       const blocks = fleet.agentAt("far")
       const stuck = {
@@ -79,7 +79,7 @@ describe("agents that have a majority and no leader", () => {
       const problems = Effect.map(source.read, ({ findings }) => sentencesOf(findings).problems)
       yield* moment
       assert.deepStrictEqual(yield* problems, [])
-      yield* fleet.looks(1)
+      yield* fleet.looks(3)
       assert.deepStrictEqual(yield* problems, [
         "the agents have no leader, though enough of them answer; run coterie why leader, which shows what each voter is waiting for"
       ])

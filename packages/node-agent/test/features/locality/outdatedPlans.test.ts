@@ -1,5 +1,5 @@
 import type { Election, Leadership } from "@coterie/election"
-import { Decisions } from "@coterie/rebalancer"
+import { Overrides } from "@coterie/rebalancer"
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, Stream, SubscriptionRef } from "effect"
 import { TestClock } from "effect/testing"
@@ -8,7 +8,7 @@ import { spreadLeaders, type Surroundings } from "../../../src/features/locality
 
 /** The agent beside r1, which leads group g. The elected agent n2 wants the group on r2. */
 const startFollower = Effect.gen(function* () {
-  const decisions = yield* Decisions
+  const decisions = yield* Overrides
   const leadership = yield* SubscriptionRef.make<Pick<Leadership, "leader">>({ leader: "n2" })
   const plan = {
     wanted: { g: "r2" },
@@ -50,7 +50,7 @@ describe("a plan for leaders moves nothing more", () => {
       plan.version = version
       yield* TestClock.adjust("30 seconds")
       yield* isWantedOn("r2")
-    }).pipe(Effect.provide(Decisions.layerMemory))
+    }).pipe(Effect.provide(Overrides.layerMemory))
   )
 
   it.effect("after its author has lost its leadership", () =>
@@ -58,7 +58,7 @@ describe("a plan for leaders moves nothing more", () => {
       const { isWantedOn, leadership } = yield* startFollower
       yield* SubscriptionRef.set(leadership, { leader: undefined })
       yield* isWantedOn("r1")
-    }).pipe(Effect.provide(Decisions.layerMemory))
+    }).pipe(Effect.provide(Overrides.layerMemory))
   )
 })
 
@@ -70,5 +70,5 @@ it.effect("a plan stays in force if only one request for it fails", () =>
     assert.strictEqual(wanted(), "r2")
     yield* TestClock.adjust("15 seconds")
     assert.strictEqual(wanted(), "r1")
-  }).pipe(Effect.provide(Decisions.layerMemory))
+  }).pipe(Effect.provide(Overrides.layerMemory))
 )

@@ -10,7 +10,7 @@ import { Membership, type NodeId } from "@coterie/membership"
 import { keepRunning, reportDefect } from "@coterie/membership/internal/keepRunning"
 import { Clock, Deferred, Effect, Exit, Option, Random, Scope, Stream } from "effect"
 
-import { Decisions } from "../../overrides/Decisions.ts"
+import { Overrides } from "../../overrides/Overrides.ts"
 import { makePlanner, Planner } from "../../Planner.ts"
 import type { Plan } from "../../planner/core/model/plan.ts"
 import type { ClusterSnapshot } from "../../planner/core/model/snapshot.ts"
@@ -168,11 +168,11 @@ const makeSpacePlanner = Effect.gen(function* () {
 
 /**
  * Passes the members and the operators' decisions to `apply`, now and at each change, until it is interrupted. A
- * program without `Decisions` passes only the members.
+ * program without `Overrides` passes only the members.
  */
 const watchCluster = Effect.gen(function* () {
   const membership = yield* Membership
-  const decisions = yield* Effect.serviceOption(Decisions)
+  const decisions = yield* Effect.serviceOption(Overrides)
 
   return Effect.fnUntraced(function* (apply: (event: CoordinatorEvent) => Effect.Effect<unknown>) {
     const publishMembers = Effect.flatMap(membership.members, (members) =>

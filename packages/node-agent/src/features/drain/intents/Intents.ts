@@ -2,7 +2,7 @@
  * The intents of long operations. The leader stores them beside the overrides, so that the next leader can go on. Only
  * this file decodes them.
  */
-import type { DecisionRefused, Decisions, DecisionsUnavailable } from "@coterie/rebalancer"
+import type { DecisionRefused, Overrides as StoredOverrides, DecisionsUnavailable } from "@coterie/rebalancer"
 import { Effect, Option, Schema } from "effect"
 
 import { leaderUnavailable, type LeaderUnavailable, MutationRefused } from "../../../api/problems.ts"
@@ -55,7 +55,7 @@ const agentsCodec = Schema.toCodecJson(Schema.NullOr(AgentList))
 
 /** `name` is the key under which every release stores it, and `title` is for messages. */
 const intentIn = <A>(
-  store: NonNullable<Decisions["Service"]["changeIntent"]>,
+  store: NonNullable<StoredOverrides["Service"]["changeIntent"]>,
   name: string,
   codec: Schema.Codec<A | null, Schema.Json>,
   title: string

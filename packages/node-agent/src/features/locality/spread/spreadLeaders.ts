@@ -5,7 +5,7 @@
 import { askLeader, campaign, Election } from "@coterie/election"
 import type { LeaderLocality } from "@coterie/locality"
 import { PeerCall, type PeerCalls } from "@coterie/membership"
-import { type Decisions, makeLeaderPlanner } from "@coterie/rebalancer"
+import { type Overrides, makeLeaderPlanner } from "@coterie/rebalancer"
 import { Duration, Effect, Schedule, Schema, ScopedRef, Stream } from "effect"
 
 import { onReload } from "../../../runtime/reload/Reloader.ts"
@@ -19,7 +19,7 @@ import { makeWantedLeaders, type WantedLeaders } from "./wantedLeaders.ts"
 export interface Surroundings {
   readonly calls: PeerCalls["Service"]
   readonly config: Pick<LocalityConfig, "locality">
-  readonly decisions: Decisions["Service"] | undefined
+  readonly decisions: Overrides["Service"] | undefined
   readonly election: Election["Service"] | undefined
   readonly locality: LeaderLocality["Service"] | undefined
   readonly store: GroupObserver

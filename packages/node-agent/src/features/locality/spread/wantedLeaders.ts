@@ -1,6 +1,6 @@
 /** Where leaders are wanted: as a balancer spreads them, and as operators keep them, who come first. */
 import type { LeaderLocality } from "@coterie/locality"
-import type { Decisions } from "@coterie/rebalancer"
+import type { Overrides } from "@coterie/rebalancer"
 import { Duration, Effect, Stream } from "effect"
 
 import { pinnedLeaders, type Pin, pinnedReplica } from "../../drain/core/pins.ts"
@@ -20,7 +20,7 @@ export interface WantedLeaders {
 /** Passes both on until the scope closes. */
 export const makeWantedLeaders = Effect.fnUntraced(function* (
   locality: LeaderLocality["Service"] | undefined,
-  decisions: Decisions["Service"] | undefined
+  decisions: Overrides["Service"] | undefined
 ) {
   let planned: Wanted = new Map()
   let kept: Wanted = new Map()

@@ -1,5 +1,5 @@
-import type { ExplainedPlan, ShardMove } from "@coterie/rebalancer/internal/core/plan"
 /** A plan as the API lists it, and as a dispatcher takes it. */
+import type { ExplainedPlan, ShardMove } from "@coterie/rebalancer/internal/core/plan"
 import type { PlannedMove } from "@coterie/rebalancer/internal/core/plannedMove"
 
 import type { BalanceReport } from "../responses.ts"

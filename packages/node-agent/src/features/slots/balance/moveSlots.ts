@@ -5,7 +5,7 @@
 import {
   type ClusterSnapshot,
   type Decided,
-  Decisions,
+  Overrides,
   type ElectionGate,
   type MigrationDispatcher,
   type Placement,
@@ -94,7 +94,7 @@ export const moveSlots = (sweeps: SlotSweeps): Effect.Effect<void> => {
       }).pipe(Layer.provide([planner, Layer.succeedContext(ports)]))
     ),
     // The loop must not apply drains and pauses too: they name agents, and its own rule for a pause would hold pins back.
-    Effect.updateContext((services: Context.Context<never>) => Context.omit(Decisions)(services))
+    Effect.updateContext((services: Context.Context<never>) => Context.omit(Overrides)(services))
   )
 }
 

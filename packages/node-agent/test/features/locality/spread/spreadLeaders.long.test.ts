@@ -16,7 +16,7 @@ const world: InMemoryGroupsOptions = {
   rtt: () => 20
 }
 
-const election = { strategy: "voters", cooldown: "0s" } as const
+const election = { strategy: "voters", lease: "1m", cooldown: "0s" } as const
 
 const leadersOf = (fleet: Effect.Success<ReturnType<typeof startFleet>>) =>
   Effect.map(

@@ -1,4 +1,4 @@
-import { Decisions } from "@coterie/rebalancer"
+import { Overrides } from "@coterie/rebalancer"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { TestClock } from "effect/testing"
@@ -47,20 +47,20 @@ describe("where leaders are wanted", () => {
       const { agentAt, looks, world } = yield* startFleet(acting)
       yield* looks(3)
       const { locality } = agentAt("n1")
-      const decisions = yield* Decisions
+      const decisions = yield* Overrides
       const wanted = yield* makeWantedLeaders(locality, decisions)
       yield* decisions.decide({ _tag: "pin", ...pinOf("db"), node: "far" })
       yield* TestClock.adjust("1 second")
       yield* wanted.plan(new Map([["db", "n2"]]), "1 minute")
       yield* looks(3)
       assert.deepInclude((yield* world.transfers)[0], { group: "db", from: "n1", target: "far" })
-    }).pipe(Effect.provide(Decisions.layerMemory))
+    }).pipe(Effect.provide(Overrides.layerMemory))
   )
 
   it.effect("is also where a group with a long name is pinned, though the pin is older than the agent", () =>
     Effect.gen(function* () {
       const group = `orders-${"x".repeat(200)}-eu`
-      const decisions = yield* Decisions
+      const decisions = yield* Overrides
       yield* decisions.decide({ _tag: "pin", ...pinOf(group), node: "far" })
       const groups = { [group]: acting.world.groups.db }
       const { agentAt, looks, world } = yield* startFleet({ ...acting, world: { ...acting.world, groups } })
@@ -68,6 +68,6 @@ describe("where leaders are wanted", () => {
       yield* makeWantedLeaders(locality, decisions)
       yield* looks(6)
       assert.deepInclude((yield* world.transfers)[0], { group, from: "n1", target: "far" })
-    }).pipe(Effect.provide(Decisions.layerMemory))
+    }).pipe(Effect.provide(Overrides.layerMemory))
   )
 })

@@ -1,5 +1,5 @@
 import {
-  Decisions,
+  Overrides,
   ElectionGate,
   makeSnapshot,
   MigrationDispatcher,
@@ -14,7 +14,7 @@ import { moveSlots } from "../../../../src/features/slots/balance/moveSlots.ts"
 
 /** Six shards on two of three nodes: a has five times the load of b. */
 const makeWorld = Effect.gen(function* () {
-  const decisions = yield* Decisions
+  const decisions = yield* Overrides
   const owners = ["a", "a", "a", "a", "a", "b"]
   const moved: Array<PlannedMove> = []
   let onTheirWay = 0
@@ -91,7 +91,7 @@ describe("an agent that moves slots by itself", () => {
       assert.deepStrictEqual(moved, [])
       yield* pass(5)
       assert.deepStrictEqual(owners, ["a", "a", "a", "a", "a", "c"])
-    }).pipe(Effect.provide(Decisions.layerMemory))
+    }).pipe(Effect.provide(Overrides.layerMemory))
   )
 
   it.effect("shortens every reading that a drain waits for, and no later one", () =>
@@ -101,7 +101,7 @@ describe("an agent that moves slots by itself", () => {
       yield* drain("b", 0)
       yield* pass(31)
       assert.deepStrictEqual(readings, ["short", "short", "full"])
-    }).pipe(Effect.provide(Decisions.layerMemory))
+    }).pipe(Effect.provide(Overrides.layerMemory))
   )
 
   it.effect("balances at the next interval when nobody pauses", () =>
@@ -112,6 +112,6 @@ describe("an agent that moves slots by itself", () => {
         ["a", "b", "c"].map((node) => owners.filter((owner) => owner === node).length),
         [2, 2, 2]
       )
-    }).pipe(Effect.provide(Decisions.layerMemory))
+    }).pipe(Effect.provide(Overrides.layerMemory))
   )
 })

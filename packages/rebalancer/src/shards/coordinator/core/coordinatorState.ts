@@ -8,7 +8,6 @@ import type { Answer, Ask, Renewal } from "../../core/messages.ts"
 import type { ShardTiming } from "../../core/timing.ts"
 import type { Space } from "./space.ts"
 
-export type { PlacementCause } from "./space.ts"
 export type { ShardTiming }
 
 /** What a coordinator starts with. */

@@ -6,8 +6,8 @@ import { Context, Effect, Layer, References, Stream } from "effect"
 import { TestClock } from "effect/testing"
 
 import { nothingDecided } from "../../src/overrides/core/decided.ts"
-import { Decided, Decisions } from "../../src/overrides/Decisions.ts"
-import { LeaderDecisions } from "../../src/overrides/LeaderDecisions.ts"
+import { LeaderOverrides } from "../../src/overrides/LeaderOverrides.ts"
+import { Decided, Overrides } from "../../src/overrides/Overrides.ts"
 
 it.effect("a node whose leader cannot answer asks for the ages of decisions about once a minute", () =>
   Effect.gen(function* () {
@@ -34,9 +34,9 @@ it.effect("a node whose leader cannot answer asks for the ages of decisions abou
       whileLeader: () => Effect.never
     })
     const follower = yield* Layer.build(
-      Layer.provide(LeaderDecisions.layer, [member("a"), election, Layer.mock(LeaderNote, {})])
+      Layer.provide(LeaderOverrides.layer, [member("a"), election, Layer.mock(LeaderNote, {})])
     )
-    const { decisionsMade = Stream.empty } = Context.get(follower, Decisions)
+    const { decisionsMade = Stream.empty } = Context.get(follower, Overrides)
     yield* Effect.forkScoped(Stream.runDrain(decisionsMade))
     yield* TestClock.adjust("2 minutes")
     questions = 0

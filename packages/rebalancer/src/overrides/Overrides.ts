@@ -98,8 +98,8 @@ export class DecisionRefused extends Schema.TaggedError<DecisionRefused>()("Deci
 }
 
 /** Holds the operators' decisions, which are the same on every node. An expired pause is not shown. */
-export class Decisions extends Context.Service<
-  Decisions,
+export class Overrides extends Context.Service<
+  Overrides,
   {
     /** The current decisions. */
     readonly read: Effect.Effect<Decided, DecisionsUnavailable>
@@ -132,8 +132,8 @@ export class Decisions extends Context.Service<
   }
 >()("@coterie/rebalancer/Decisions") {
   /** In-memory decisions that are lost when the process ends, for tests and for a single node. */
-  static readonly layerMemory: Layer.Layer<Decisions> = Layer.effect(
-    Decisions,
+  static readonly layerMemory: Layer.Layer<Overrides> = Layer.effect(
+    Overrides,
     Effect.map(SubscriptionRef.make<Decided>(nothingDecided), (decided) => ({
       read: Effect.flatMap(SubscriptionRef.get(decided), endPause),
       decide: (decision) =>

@@ -1,27 +1,27 @@
-/** What every layer of `Decisions` must do. Run each case against fresh ones, on a node that leads. */
+/** What every layer of `Overrides` must do. Run each case against fresh ones, on a node that leads. */
 import { broken, type ContractBroken, type ContractCase, expect, notApplicable } from "@coterie/membership/testing"
 import { Clock, Effect, Fiber, Stream } from "effect"
 
-import { type Decided, type Decision, Decisions } from "../overrides/Decisions.ts"
+import { type Decided, type Decision, Overrides } from "../overrides/Overrides.ts"
 
 const decide = (decision: Decision) =>
-  Effect.flatMap(Decisions, (decisions) => decisions.decide(decision)).pipe(
+  Effect.flatMap(Overrides, (decisions) => decisions.decide(decision)).pipe(
     Effect.mapError(({ message }) => broken("a confirmed decision", message))
   )
 
 const expectDecided = Effect.fnUntraced(function* (expected: Partial<Decided>) {
-  const found = yield* Effect.mapError((yield* Decisions).read, ({ message }) => broken("an answer", message))
+  const found = yield* Effect.mapError((yield* Overrides).read, ({ message }) => broken("an answer", message))
   const wanted = JSON.stringify({ drained: [], pins: [], paused: null, ...expected })
   const { drained, paused, pins } = found
   yield* expect(JSON.stringify({ drained, pins, paused }) === wanted, wanted, found)
 })
 
 /** A pause of this length is told of, and its end; a longer one is tried where it was over before anybody could look. */
-const expectPauseToEnd = (millis: number): Effect.Effect<void, ContractBroken, Decisions> =>
+const expectPauseToEnd = (millis: number): Effect.Effect<void, ContractBroken, Overrides> =>
   Effect.gen(function* () {
     const untilMillis = (yield* Clock.currentTimeMillis) + millis
     const { version } = yield* decide({ _tag: "pause", untilMillis })
-    const told = yield* (yield* Decisions).changes.pipe(
+    const told = yield* (yield* Overrides).changes.pipe(
       Stream.dropWhile((decided) => decided.version < version),
       Stream.takeUntil(({ paused }) => paused === null),
       Stream.runCollect
@@ -32,8 +32,8 @@ const expectPauseToEnd = (millis: number): Effect.Effect<void, ContractBroken, D
     yield* expect(told.length === 2, "the pause, and its end", told)
   })
 
-/** The contract of `Decisions`. */
-export const decisionsContract: ReadonlyArray<ContractCase<Decisions>> = [
+/** The contract of `Overrides`. */
+export const overridesContract: ReadonlyArray<ContractCase<Overrides>> = [
   {
     name: "nothing is decided at first; what was decided holds until it is taken back",
     run: Effect.gen(function* () {
@@ -106,7 +106,7 @@ export const decisionsContract: ReadonlyArray<ContractCase<Decisions>> = [
   {
     name: "a batch takes effect whole at the version that it expects, and not at all at another",
     run: Effect.gen(function* () {
-      const service = yield* Decisions
+      const service = yield* Overrides
       if (service.decideAll === undefined) return yield* notApplicable("the layer has no `decideAll`")
       const { version } = yield* decide({ _tag: "drain", node: "a" })
       const decisions = [
@@ -126,7 +126,7 @@ export const decisionsContract: ReadonlyArray<ContractCase<Decisions>> = [
   {
     name: "changes begin with what is decided, and tell of later decisions",
     run: Effect.gen(function* () {
-      const { changes } = yield* Decisions
+      const { changes } = yield* Overrides
       yield* decide({ _tag: "drain", node: "a" })
       const knows = (...nodes: ReadonlyArray<string>) =>
         Stream.runHead(Stream.filter(changes, ({ drained }) => drained.join() === nodes.join()))

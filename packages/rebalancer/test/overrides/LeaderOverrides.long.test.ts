@@ -35,9 +35,9 @@ import {
   Stream
 } from "effect"
 
-import { Decisions } from "../../src/overrides/Decisions.ts"
-import { LeaderDecisions } from "../../src/overrides/LeaderDecisions.ts"
-import { decisionsContract } from "../../src/testing/index.ts"
+import { LeaderOverrides } from "../../src/overrides/LeaderOverrides.ts"
+import { Overrides } from "../../src/overrides/Overrides.ts"
+import { overridesContract } from "../../src/testing/index.ts"
 
 const ids = ["a", "b", "c"] as const
 
@@ -71,7 +71,7 @@ const makeCluster = Effect.gen(function* () {
     const election = LeasedQuorumElection.layer({ lease: "2 seconds", defer: "50 millis" }).pipe(
       Layer.provide([HeartbeatLeaseTransport.layer, FilePromiseStore.layer(join(folder, self, "promise.json"))])
     )
-    const services = yield* LeaderDecisions.layer.pipe(
+    const services = yield* LeaderOverrides.layer.pipe(
       Layer.provide(VotersNote.layer({ file: join(folder, self, "decisions.json") })),
       Layer.provideMerge(election),
       Layer.provide(membershipOf(self)),
@@ -79,11 +79,11 @@ const makeCluster = Effect.gen(function* () {
       withClockAhead(aheadMillis)
     )
     return {
-      decisions: Context.get(services, Decisions),
+      decisions: Context.get(services, Overrides),
       election: Context.get(services, Election),
       pause: (millis: number) =>
         Effect.flatMap(Clock.currentTimeMillis, (now) =>
-          Context.get(services, Decisions).decide({ _tag: "pause", untilMillis: now + millis })
+          Context.get(services, Overrides).decide({ _tag: "pause", untilMillis: now + millis })
         ).pipe(withClockAhead(aheadMillis)),
       stop: Scope.close(scope, Exit.void)
     }
@@ -103,7 +103,7 @@ const quietly = Effect.provideService(References.MinimumLogLevel, "None")
 
 /** An agent on its own beside a store. */
 const besideLease = Effect.flatMap(makeMemoryNetwork, (network) =>
-  LeaderDecisions.layer.pipe(
+  LeaderOverrides.layer.pipe(
     Layer.provide(StoreNote.layer()),
     Layer.provide(LeaseElection.layer({ self: "a" })),
     Layer.provide(LeaseStore.layerMemory),
@@ -114,18 +114,18 @@ const besideLease = Effect.flatMap(makeMemoryNetwork, (network) =>
 )
 
 const places = {
-  "in memory": Layer.build(Decisions.layerMemory),
+  "in memory": Layer.build(Overrides.layerMemory),
   "beside a lease": besideLease,
   "on the voters' disks": makeCluster.pipe(
     Effect.flatMap(({ startAll }) => startAll),
     Effect.flatMap(leaderOf),
-    Effect.map(({ decisions }) => Context.make(Decisions, decisions))
+    Effect.map(({ decisions }) => Context.make(Overrides, decisions))
   )
 }
 
 for (const [place, made] of Object.entries(places)) {
-  describe(`Decisions ${place}`, () => {
-    for (const { name, run } of decisionsContract) {
+  describe(`Overrides ${place}`, () => {
+    for (const { name, run } of overridesContract) {
       it.effect(name, ({ skip }) =>
         quietly(Effect.flatMap(made, (context) => Effect.provideContext(skippable(run, skip), context))).pipe(
           withVirtualTime
@@ -184,7 +184,7 @@ describe("decisions on the voters' disks", () => {
 
   it.effect("are not to be had from an election without fencing tokens", () =>
     Effect.gen(function* () {
-      const layer = LeaderDecisions.layer.pipe(
+      const layer = LeaderOverrides.layer.pipe(
         Layer.provide([Layer.mock(Election, { self: "a", termsFence: false }), StoreNote.layer()]),
         Layer.provide(LeaseStore.layerMemory),
         Layer.provide(
@@ -222,7 +222,7 @@ describe("a batch", () => {
           }))
         }))
       )
-      const services = yield* LeaderDecisions.layer.pipe(
+      const services = yield* LeaderOverrides.layer.pipe(
         Layer.provide(Layer.provide(unconfirming, LeaderNote.layerMemory)),
         Layer.provide(LeaseElection.layer({ self: "a" })),
         Layer.provide(LeaseStore.layerMemory),
@@ -230,14 +230,14 @@ describe("a batch", () => {
         Layer.provide((yield* makeMemoryNetwork).layer("a")),
         Layer.build
       )
-      const decided = yield* Context.get(services, Decisions).decideAll({ decisions, expectedVersion: 0 })
+      const decided = yield* Context.get(services, Overrides).decideAll({ decisions, expectedVersion: 0 })
       assert.deepStrictEqual([confirms, decided.version, decided.drained], [true, 2, ["x"]])
     }).pipe(quietly, withVirtualTime)
   )
 
   it.effect("that does not fit into the note is refused whole", () =>
     Effect.gen(function* () {
-      const service = Context.get(yield* besideLease, Decisions)
+      const service = Context.get(yield* besideLease, Overrides)
       yield* service.read
       const many = Array.from({ length: 300 }, (_, index) => ({
         _tag: "drain",

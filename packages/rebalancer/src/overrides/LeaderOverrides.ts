@@ -1,5 +1,5 @@
 /**
- * `Decisions` that the elected leader stores in its note. Any node can send a request to the leader, which alone makes
+ * `Overrides` that the elected leader stores in its note. Any node can send a request to the leader, which alone makes
  * changes and publishes them. The leader also ends a pause, by its monotonic clock; time without a leader does not
  * count.
  *
@@ -14,21 +14,21 @@ import { Clock, Duration, Effect, Layer, Random, Schedule, Schema, Stream, Struc
 import { nothingDecided } from "./core/decided.ts"
 import { newerForm } from "./core/publishedForms.ts"
 import { decideAsLeader, type DecisionAnswer, type DecisionRequest, lastPauseOf, SentBatch } from "./decideAsLeader.ts"
-import { Decided, Decision, type DecisionBatch, DecisionRefused, Decisions, DecisionsUnavailable } from "./Decisions.ts"
+import { Decided, Decision, type DecisionBatch, DecisionRefused, Overrides, DecisionsUnavailable } from "./Overrides.ts"
 import { readOverrides } from "./overridesText.ts"
 
 /** Keeps the operators' decisions in the leader's note. */
-export const LeaderDecisions = {
+export const LeaderOverrides = {
   /** Takes part until its scope closes. An election without fencing tokens is a defect (`OptionInvalid`). */
   layer: Layer.effect(
-    Decisions,
+    Overrides,
     Effect.suspend(() => make(() => 0))
   ),
   /**
    * As `layer`, for a note that may have lost its latest changes. A new leader raises the version to `versionMin` and
    * clears the record, so that no node keeps a copy from before the loss.
    */
-  layerFrom: (versionMin: () => number) => Layer.effect(Decisions, make(versionMin))
+  layerFrom: (versionMin: () => number) => Layer.effect(Overrides, make(versionMin))
 }
 
 /** How long a question waits for a leader that can answer: longer than most changes of leadership. */
@@ -50,7 +50,7 @@ const make = Effect.fnUntraced(function* (versionMin: () => number) {
   const { self } = election
   if (!election.termsFence) {
     const detail = "needs an election with fencing tokens, LeasedQuorumElection or LeaseElection"
-    return yield* Effect.die(new OptionInvalid({ of: "LeaderDecisions", option: "Election", detail }))
+    return yield* Effect.die(new OptionInvalid({ of: "LeaderOverrides", option: "Election", detail }))
   }
   const { adopt, changes } = yield* makeCopy
   const { changeIntent, decideHere } = yield* decideAsLeader(election, adopt, versionMin)
@@ -78,10 +78,10 @@ const make = Effect.fnUntraced(function* (versionMin: () => number) {
   )
   // For work in the background, which waits as long as it takes.
   const answer = Effect.orDie(Effect.retry(askLeader(decisionsCall, route)({ decision: null }), backOff))
-  return Decisions.of({
-    read: Effect.withSpan(read, "LeaderDecisions.read"),
-    decide: Effect.fn("LeaderDecisions.decide")(ask, Effect.map(decidedIn)),
-    decideAll: Effect.fn("LeaderDecisions.decideAll")(sendBatch(askLeader(decisionsCall, route))),
+  return Overrides.of({
+    read: Effect.withSpan(read, "LeaderOverrides.read"),
+    decide: Effect.fn("LeaderOverrides.decide")(ask, Effect.map(decidedIn)),
+    decideAll: Effect.fn("LeaderOverrides.decideAll")(sendBatch(askLeader(decisionsCall, route))),
     changes,
     changeIntent,
     decisionsMade: decisionsSince(yield* monotonicMillis, changes, answer)
