@@ -5,10 +5,7 @@ import { bySentence } from "../../runtime/status/core/sentencesOf.ts"
 import type { Paint } from "./output.ts"
 import { printable } from "./table.ts"
 
-/**
- * One line for each problem. One that is among the `findings` gets its code, and its remedy below. An agent of an
- * earlier release may report none.
- */
+/** One line for each problem. One that is among the `findings` gets its code, and its remedy below. */
 export const problemLines = (
   problems: ReadonlyArray<string> | undefined,
   paint: Paint,

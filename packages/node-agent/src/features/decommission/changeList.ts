@@ -181,7 +181,7 @@ export const leaveList = Effect.fnUntraced(function* (
   const isMoving = yield* stepInList(store, all, { ended: [...all.filter(hasLeft), operation] })
   const blocker = {
     problem: `${operation.node} cannot be taken out of the agents' voters`,
-    remedy: "start the other voters, and upgrade every agent of an earlier release"
+    remedy: "start the other voters, and check that all agents have the same keys and election settings"
   }
   return {
     ...pending,

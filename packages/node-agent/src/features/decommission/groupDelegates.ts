@@ -16,10 +16,7 @@ import { Groups } from "../groups/Groups.ts"
 import type { Fence } from "./makeFence.ts"
 import { type GroupOrder, stepInGroup } from "./parts/groupPart.ts"
 
-/**
- * The request is true if the caller has the feature switched off, and so does only dry runs. Earlier releases send
- * null.
- */
+/** The request is true if the caller has the feature switched off, and so does only dry runs. */
 const listCall = PeerCall.make({
   name: "decommission.groups",
   request: Schema.NullOr(Schema.Boolean),
@@ -150,7 +147,7 @@ const driverOf = ({ kind, members }: OpenEngine) =>
     () => `the members of an engine of kind ${kind} cannot be changed`
   )
 
-const notEnabled = "decommission.enabled is not set there, or it is of an older release"
+const notEnabled = "decommission.enabled is not set there"
 
 /** Returns an agent's groups, or the reason why it lists none. Fails only if the agent does not respond. */
 const orReason = (list: Effect.Effect<ReadonlyArray<string>, CallFailed | string>) =>

@@ -4,7 +4,7 @@ import { Effect, Option } from "effect"
 
 import type { Blocker } from "../../runtime/engines/MemberRemover.ts"
 
-/** Fails unless a step with this fencing token may change members. A leader of an earlier release sends none. */
+/** Fails unless a step with this fencing token may change members. A missing token is older than any other. */
 export type Fence = (token: number | undefined) => Effect.Effect<void, Blocker>
 
 const deposed: Blocker = { problem: "this agent no longer leads", remedy: "the agents' next leader goes on" }
@@ -12,11 +12,10 @@ const deposed: Blocker = { problem: "this agent no longer leads", remedy: "the a
 /** The highest token needs no file: after a restart, the election tells this agent the present term. */
 export const makeFence = ({ leadership }: Pick<Election["Service"], "leadership">, floor: () => number): Fence => {
   let highest = 0
-  return Effect.fnUntraced(function* (token) {
+  return Effect.fnUntraced(function* (token = 0) {
     // A leader that takes the step itself may have been paused, and have heard of no successor yet.
     const lease = Option.getOrUndefined(yield* Effect.serviceOption(LeaderLease))
     yield* Effect.mapError(lease?.check ?? Effect.void, () => deposed)
-    if (token === undefined) return
     const { leader, term } = yield* leadership
     highest = Math.max(highest, floor(), token, leader === undefined ? 0 : term)
     if (token < highest)

@@ -17,7 +17,7 @@ import { joinCommand } from "./core/joinCommand.ts"
  */
 export type VoteHandover = "byAppointment" | "impossible" | undefined
 
-/** Asks the replacement's agent, if it is running. One of an earlier release votes only if its configuration says so. */
+/** Asks the replacement's agent, if it is running. */
 export const voteHandover = Effect.fnUntraced(function* (
   node: string,
   replacement: Operation["replacement"]
@@ -29,12 +29,8 @@ export const voteHandover = Effect.fnUntraced(function* (
   const isRunning = livingAgents(yield* (yield* Membership).members).includes(replacement.name)
   if (exchange === undefined || !isRunning || !(yield* canChangeList)) return undefined
   return yield* Effect.match(exchange.reportOf(replacement.name), {
-    onSuccess: ({ folder, isAppointable, isSpare = false }) =>
-      folder === undefined || isSpare || isFormerVoter(list, replacement.name)
-        ? isAppointable === true
-          ? "byAppointment"
-          : "impossible"
-        : undefined,
+    onSuccess: ({ folder, isSpare = false }) =>
+      folder === undefined || isSpare || isFormerVoter(list, replacement.name) ? ("byAppointment" as const) : undefined,
     onFailure: () => "impossible" as const
   })
 })

@@ -14,7 +14,6 @@ import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
 import type { PartReport } from "../../runtime/engines/MemberRemover.ts"
 import { livingAgents } from "../../runtime/peers/gather.ts"
 import { sentencesOf } from "../../runtime/status/core/sentencesOf.ts"
-import { findingsIn } from "../../runtime/status/ProblemSource.ts"
 import { Status } from "../../runtime/status/Status.ts"
 import { commandOf, hasLeft, isUnderWay, type Operation } from "../drain/intents/Operation.ts"
 import { awaitsStart, blocked, stillVoter, voteBlocked } from "./core/rules.ts"
@@ -26,8 +25,8 @@ const OperationStatus = Schema.Struct({
   /** The node of the operation in progress. */
   leaving: Schema.optionalKey(Schema.String),
   decommissioned: Schema.Array(Schema.String),
-  /** Earlier releases send and read only the sentences. */
   findings: Schema.optionalKey(Schema.Array(Finding)),
+  /** The findings as sentences. The schema of 1.8 requires both lists. */
   problems: Schema.Array(Schema.String),
   notes: Schema.Array(Schema.String)
 })
@@ -68,7 +67,7 @@ export const shareOperationStatus = Effect.gen(function* () {
     read: Effect.zipWith(current, Effect.map(members, livingAgents), (operations, living) => {
       const voters = voterIds(agents.current().list)
       const lost = operations.decommissioned.filter((node) => voters.includes(node) && !living.includes(node))
-      return { findings: [...findingsIn("decommission", operations), ...stillVoter.find(lost)] }
+      return { findings: [...(operations.findings ?? []), ...stillVoter.find(lost)] }
     })
   })
   yield* status.show(

@@ -30,7 +30,7 @@ const firstIn = (turn: ReadonlyArray<string>, nodes: RunningMove["nodes"]): stri
 /** Answers the other agents until the scope closes. */
 export const makeTurns = Effect.gen(function* () {
   const ask = yield* openTurn
-  // Leaders must leave a stopping node even while the agents have no leader, or one of an earlier release. A turn's drain still holds then,
+  // Leaders must leave a stopping node even while the agents have no leader. A turn's drain still holds then,
   // and no loop starts a move without the leader.
   const read = Effect.map(ask, (turn) => turn ?? [])
   const running = new Set<{ readonly move: RunningMove }>()
@@ -114,7 +114,7 @@ const shareMoves = Effect.fnUntraced(function* (moves: Effect.Effect<ReadonlyArr
     const { answers, silent } = yield* gather(new Set([self, ...livingAgents(yield* members)]), (agent) =>
       agent === self ? here(turn) : movesCall.call(calls, agent, turn)
     )
-    // An agent of an earlier release lacks the call.
+    // An agent without this feature lacks the call, and moves nothing.
     const unknown = silent.find(({ error }) => error.reason !== "no_answer")?.agent
     return (
       answers.find(({ value }) => value !== null)?.value ??

@@ -48,8 +48,8 @@ export const OverridesReport = Schema.Struct({
   schema: Schema.Literal("steering/v1"),
   node: Schema.String,
   asOf: Schema.String,
-  /** Rises with each decision that changes something; absent from an agent of an earlier release. */
-  version: Schema.optional(Schema.Natural),
+  /** Rises with each decision that changes something. */
+  version: Schema.Natural,
   drained: Schema.Array(Schema.String),
   pins: Schema.Array(Schema.Struct({ space: Schema.String, shard: Schema.Int, node: Schema.String })),
   /** Until then nothing moves by itself; absent when nothing is paused. */
@@ -59,8 +59,8 @@ export const OverridesReport = Schema.Struct({
     Schema.Struct({
       at: Schema.String,
       decision: Schema.String,
-      /** Its parts, as far as it has them; absent from an agent of an earlier release. */
-      action: Schema.optional(Schema.String),
+      /** Its parts, as far as it has them. */
+      action: Schema.String,
       node: Schema.optional(Schema.String),
       who: Schema.optional(Schema.String),
       reason: Schema.optional(Schema.String)

@@ -42,7 +42,7 @@ export const StoreReport = Schema.Struct({
       replicas: Schema.Array(StoreReplica)
     })
   ),
-  /** The members of every engine. Agents of earlier releases send neither this nor the fields below. */
+  /** The members of every engine. */
   members: Schema.optional(Schema.Array(EngineMember)),
   /** The groups of an engine that promotes replicas instead of electing a leader; absent if there are none. */
   replication: Schema.optional(

@@ -20,8 +20,8 @@ export const ExplainGroupReport = Schema.Struct({
     Schema.Struct({ leader: Schema.optional(Schema.String), term: Schema.optional(Schema.Finite) })
   ),
   explanation: GroupExplanation,
-  /** What is wrong with the group, as in `status`; absent from an agent of an earlier release. */
-  problems: Schema.optional(Schema.Array(Schema.String))
+  /** What is wrong with the group, as in `status`. */
+  problems: Schema.Array(Schema.String)
 })
 export type ExplainGroupReport = typeof ExplainGroupReport.Type
 

@@ -27,10 +27,7 @@ export const okToStopLayer = Layer.effectDiscard(
   })
 )
 
-/**
- * The groups, and the readings of agents of earlier releases, are kept for 1 s, and may rest on answers that were kept
- * as long.
- */
+/** The groups are kept for 1 s, and may rest on answers that were kept as long. */
 const keptTime = Duration.seconds(2)
 
 /**

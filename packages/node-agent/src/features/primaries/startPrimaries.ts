@@ -9,7 +9,6 @@ import type { EnginePrimaries, PrimariesHost, PrimariesOffer } from "../../runti
 import type { OpenEngine } from "../../runtime/engines/OpenEngines.ts"
 import { onReload } from "../../runtime/reload/Reloader.ts"
 import { sentencesOf } from "../../runtime/status/core/sentencesOf.ts"
-import { findingsIn } from "../../runtime/status/ProblemSource.ts"
 import { Status } from "../../runtime/status/Status.ts"
 import { Groups } from "../groups/Groups.ts"
 import { PrimariesReport } from "../groups/responses.ts"
@@ -35,15 +34,15 @@ const explainCall = PeerCall.make({
   timeout: "5 seconds",
   replyBytesMax
 })
-/** Takes its place where the engine chooses the successor, because agents of earlier releases know only this call there. */
+/** Only served: agents of 1.8 make this call instead where the engine chooses the successor. */
 const explainAllCall = PeerCall.make({ name: "primaries.preferred", reply: Explanation, replyBytesMax })
-/** Agents of earlier releases know only the sentences. */
+/** The schema of 1.8 requires the sentences. */
 const findingsCall = PeerCall.make({
   name: "primaries.findings",
   reply: Schema.Struct({
     problems: Sentences,
     notes: Sentences,
-    findings: Schema.optional(Schema.Array(Finding))
+    findings: Schema.Array(Finding)
   })
 })
 
@@ -82,7 +81,7 @@ const reportPlacement = Effect.fnUntraced(function* (placer: Placer) {
     Effect.map(placer.findings, (findings) => ({ ...sentencesOf(resolve(findings).findings), findings }))
   )
   const findings = Effect.flatMap(ofLeader(), (reply) =>
-    reply === undefined ? placer.findings : Effect.succeed(reply.findings ?? findingsIn("primaries", reply))
+    reply === undefined ? placer.findings : Effect.succeed(reply.findings)
   )
   yield* (yield* Status).reportFindings("primaries", { read: Effect.all({ findings }) })
 })
@@ -119,11 +118,8 @@ const makeExplain = Effect.fnUntraced(function* (
   })
   const orNull = (group?: string) => Effect.orElseSucceed(here(group), () => null)
   const oneOfLeader = yield* shareFromLeader(explainCall, ({ group }) => orNull(group))
-  const allOfLeader = yield* shareFromLeader(explainAllCall, () => orNull())
+  yield* shareFromLeader(explainAllCall, () => orNull())
   return Effect.fnUntraced(function* (group: string | undefined) {
-    if (engine.choosesSuccessor !== true) return (yield* oneOfLeader({ group })) ?? (yield* here(group))
-    const report = yield* allOfLeader()
-    const groups = report?.groups.filter((one) => one.group === (group ?? one.group)) ?? []
-    return report && groups.length > 0 ? { ...report, groups } : yield* here(group)
+    return (yield* oneOfLeader({ group })) ?? (yield* here(group))
   })
 })

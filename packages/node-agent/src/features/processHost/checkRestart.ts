@@ -23,7 +23,6 @@ const Identity = Schema.Struct({
 
 type Agents = ReadonlyArray<Answer<typeof Identity.Type>>
 
-/** Earlier releases lack the call. */
 const identityCall = PeerCall.make({
   name: "host.identity",
   reply: Identity,

@@ -62,7 +62,6 @@ type Verdict = typeof Verdict.Type
 
 const Stored = Schema.Struct({ schema: Schema.Literal("clone/v1"), ...addresses })
 
-/** Earlier releases lack both calls. */
 const claimCall = PeerCall.make({
   name: "host.claim",
   request: Schema.Struct({ verdict: Schema.optional(Verdict) }),
@@ -84,7 +83,7 @@ const roundMillis = 5000
 /** A verdict that is not repeated for this long ends, because the other machine is gone. */
 const verdictMillis = 4 * roundMillis
 
-/** Before the first start of a replica. One of them may be of an earlier release, or unable to reach the original. */
+/** Before the first start of a replica. One of them may be unable to reach the original. */
 const firstWitnesses = 5
 
 export type CloneGuard = Effect.Success<ReturnType<typeof guardAgainstClones>>

@@ -19,7 +19,7 @@ export const differsFromStart = Effect.fnUntraced(function* (parts: HostParts, h
   return filesHash !== undefined && filesHash !== (yield* hash)
 })
 
-/** An earlier release has stored no hash, so its replicas are taken to run with the files as they are at the upgrade. */
+/** A stored record may lack the hash. Its replica is then taken to run with the files as they are now. */
 export const adoptFiles = Effect.fnUntraced(function* ({ engine, profiles }: HostParts, home: ReplicaHome) {
   if (home.record().filesHash !== undefined) return
   const { flags } = yield* profiles.of(home.record())

@@ -34,7 +34,7 @@ export const settleUpgrade = Effect.fnUntraced(function* (home: ReplicaHome, has
 
 /** Returns what to repeat while the replica runs. Its group cannot be asked through it once it is down. */
 export const followVersions = Effect.fnUntraced(function* ({ engine }: HostParts, home: ReplicaHome) {
-  // Earlier releases recorded no version, and the program's file may have been replaced since.
+  // A stored record may lack the version, and the program's file may have been replaced since.
   const ofProcess = yield* Effect.cached(
     Effect.suspend(() => readVersion(engine, `/proc/${home.record().process?.pid}/exe`))
   )

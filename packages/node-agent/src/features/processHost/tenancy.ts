@@ -55,7 +55,7 @@ export const platformCasOf = (engine: EngineProcesses, profiles: Profiles): Effe
 
 const problems = new WeakMap<object, { readonly platformPem: string; readonly problem: string | undefined }>()
 
-/** The harm that one of the group's CAs does. An earlier release has accepted such CAs. */
+/** The harm that one of the group's CAs does. A stored group may still have such CAs. */
 export const caProblemOf = Effect.fnUntraced(function* (
   { tenancy }: ReplicaRecord,
   platformCas: Effect.Effect<string>

@@ -93,7 +93,7 @@ export const HandOverReport = Schema.Struct({
 export const RestartNodesReport = Schema.Struct({
   schema: Schema.Literal("restart-nodes/v1"),
   nodes: Schema.Array(RestartNode),
-  /** Only on request, and not from agents of earlier releases. */
+  /** Only on request. */
   facts: Schema.optional(RestartFacts)
 })
 

@@ -19,7 +19,7 @@ export const AgentReport = Schema.Struct({
   folder: Schema.optional(Schema.String),
   votes: Schema.Boolean,
   isFounder: Schema.optional(Schema.Boolean),
-  /** Whether the leader can give it a vote that its configuration does not. Earlier releases don't say, and cannot. */
+  /** Always true. A leader of 1.8 appoints no agent without it. */
   isAppointable: Schema.optional(Schema.Boolean),
   /** It accepts a vote, but asks for none. */
   isSpare: Schema.optional(Schema.Boolean)

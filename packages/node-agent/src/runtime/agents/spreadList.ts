@@ -47,7 +47,7 @@ export interface AgentsExchange {
   reportOf(agent: string): Effect.Effect<AgentReport, CallFailed | string>
   /** Tells an agent that it is meant to vote, whatever its configuration says. It then counts as an applicant. */
   appoint(agent: string): Effect.Effect<void, CallFailed | string>
-  /** Whether the member says that it cannot follow a stored list, as an earlier release does. */
+  /** Whether the member says that it cannot follow a stored list. */
   refusesLists(member: string): Effect.Effect<boolean>
   /** Adopts a list that the note has confirmed, and sends it to its voters. */
   announce(list: Core.AgentList): Effect.Effect<void>

@@ -15,7 +15,6 @@ import { certificatesIn, chainOf } from "./certificates.ts"
 import { type CredentialFacts, credentialRules } from "./core/rules.ts"
 import { FilesInUse, type FollowedFiles } from "./FilesInUse.ts"
 
-/** Earlier releases lack the call. */
 const credentialsCall = PeerCall.make({
   name: "agents.credentials",
   reply: Schema.Struct({
@@ -56,9 +55,9 @@ export const reportCredentials = Effect.gen(function* () {
     const usesTls = Array.from(registry?.values() ?? []).some((read) => read().paths.cert !== undefined)
     return {
       findings: answers.flatMap(({ value }) => applyRules(credentialRules, value)),
-      unchecked: (usesTls ? silent : []).map(({ agent, error }) => ({
+      unchecked: (usesTls ? silent : []).map(({ agent }) => ({
         what: `the certificates of agent ${agent}`,
-        needs: error.reason === "no_answer" ? "an upgrade of that agent" : "a response from that agent"
+        needs: "a response from that agent"
       }))
     }
   })

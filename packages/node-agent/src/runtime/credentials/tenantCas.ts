@@ -50,7 +50,7 @@ export const harmOfNew = (ca: X509Certificate, file: Cas, platform: Cas): string
     ? `${titleOfCa(ca)} has a policy whose OID has too large a number, which stops an etcd that was built with Go before 1.22`
     : undefined)
 
-/** The file without the certificates that would make etcd exit. An earlier release has accepted them. */
+/** The file without the certificates that would make etcd exit. A stored group may still have such certificates. */
 export const readableCas = (pem: string): Effect.Effect<string> =>
   Effect.map(casIn(pem), (all) => all.filter((ca) => [undefined, negativeSerial].includes(whyUnreadable(ca))).join(""))
 

@@ -9,7 +9,6 @@ import { twoLeaders } from "../status/core/rules.ts"
 import { Status } from "../status/Status.ts"
 import { AgentElection } from "./AgentElection.ts"
 
-/** Earlier releases lack the call. */
 const leadsCall = PeerCall.make({ name: "leader.leads", reply: Schema.Boolean, timeout: "1 second" })
 
 /** Reports them in the status, and answers the other agents until the scope closes. */

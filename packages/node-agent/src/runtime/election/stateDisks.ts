@@ -25,7 +25,6 @@ export interface StateDisks {
   withCause(message: string): Effect.Effect<string>
 }
 
-/** Earlier releases lack the call. */
 const diskCall = PeerCall.make({
   name: "agents.disk",
   reply: Schema.UndefinedOr(

@@ -12,7 +12,6 @@ import { gather, livingAgents } from "../peers/gather.ts"
 const Ages = Schema.Array(Schema.Tuple([Schema.String, Schema.Finite]))
 export type Ages = typeof Ages.Type
 
-/** Earlier releases lack the call. */
 const agesCall = PeerCall.make({
   name: "engine.ages",
   reply: Ages,

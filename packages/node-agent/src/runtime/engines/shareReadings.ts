@@ -10,10 +10,7 @@ import type { EngineReader } from "./EngineHealth.ts"
 import { type EngineProblem, type EngineSession, usualInspectTimeout } from "./EngineSession.ts"
 import { onRunningTime } from "./runningTime.ts"
 
-/**
- * Asks an agent for its own readings, which may be `maxAgeMs` old. Earlier releases lack the call, or ignore
- * `isThorough`.
- */
+/** Asks an agent for its own readings, which may be `maxAgeMs` old. */
 const readingsCall = PeerCall.make({
   name: "engine.readings",
   request: Schema.Struct({ maxAgeMs: Schema.Finite, isThorough: Schema.optional(Schema.Boolean) }),

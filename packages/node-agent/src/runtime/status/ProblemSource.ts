@@ -43,10 +43,7 @@ export interface ProblemSource {
   watch?(report: (diagnosis: Diagnosis) => Effect.Effect<boolean>): Effect.Effect<never>
 }
 
-/**
- * The given findings, and one more for each sentence that none of them stands for. Custom features and earlier releases
- * send such sentences.
- */
+/** The given findings, and one more for each sentence that none of them stands for. Custom features send such sentences. */
 export const findingsIn = (
   source: string,
   {

@@ -88,7 +88,7 @@ export const makeFleet = Effect.fnUntraced(function* (voters = ["n1"], members: 
   return {
     engine,
     start,
-    /** A member that answers no call, as an earlier release answers none about the list of agents. */
+    /** A member that answers no call, such as those about the list of agents. */
     startBare: (id: string) =>
       SwimMembership.layer({
         cluster: "test",

@@ -116,10 +116,10 @@ it.effect("a port that is in use is a problem, and its successor outlasts the re
   }).pipe(quickly)
 )
 
-it.effect("an existing group gets a port once the last agent is upgraded", () =>
+it.effect("an existing group gets a port once the last agent can serve ports", () =>
   Effect.gen(function* () {
     const fleet = yield* platform(three, ["n1", "n2"])
-    assert.match(yield* fleet.run("group create acme --port 40000"), /needs an agent of this release .* n3/)
+    assert.match(yield* fleet.run("group create acme --port 40000"), /needs an agent with replicas.host on n3/)
     yield* fleet.run("group create acme")
     yield* Effect.sleep("10 seconds")
     assert.include(yield* fleet.run("group address acme"), "has no port")

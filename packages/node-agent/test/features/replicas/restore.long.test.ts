@@ -161,6 +161,6 @@ it.effect("refuses while a node could not let a stopped voter run again", () =>
     const { restore, says, start, state } = yield* restoring
     state.canResume = false
     yield* Effect.andThen(start("n4"), says("status", /on 4 nodes/))
-    assert.match(yield* restore(), /^5: upgrade the agents on n4/)
+    assert.match(yield* restore(), /^5: n4 cannot let a stopped voter run again/)
   }).pipe(quickly)
 )

@@ -133,7 +133,7 @@ describe("agents that each reach only the engine node beside them", () => {
     )
   })
 
-  it("say what they could not check beside agents of an earlier release", () => {
+  it("say what they could not check beside agents that share no readings", () => {
     const known = withUncheckedMembers(reading(["m1"]), ["m2", "m3"])
     assert.strictEqual(diagnose(known).verdict, "ok")
     assert.include(known.unchecked[0].what, "m2 and m3")

@@ -57,7 +57,7 @@ export const planRecovery = ({
   const unclear = voters.filter((id) => living.includes(id) && survivors.every((one) => one.id !== id))
   if (unclear.length > 0)
     return {
-      refusal: `${listed(unclear)} did not respond, but may be alive; try again in a few seconds, and upgrade or stop any agent of an earlier release`
+      refusal: `${listed(unclear)} did not respond, but may be alive; try again in a few seconds`
     }
   const others = survivors.filter((one) => !keepers.includes(one) && !one.isDraining && one.id !== self)
   const candidates = [...(keepers.some(({ id }) => id === self) ? [] : [self]), ...others.map(({ id }) => id)]

@@ -18,7 +18,6 @@ type Config = ConfigWith<typeof decommissionSections> & {
   }
 }
 
-/** Earlier releases lack the call. */
 const candidacyCall = PeerCall.make({
   name: "votes.candidacy",
   reply: Schema.Struct({

@@ -15,8 +15,8 @@ const prefix = "leader:"
 const labelLengthMax = 64 - prefix.length
 
 /**
- * How a pin names its group. A name that is too long keeps both ends, around a hash of the whole. Earlier releases
- * store and spread such a pin like any other, whereas a new field would make them refuse all overrides.
+ * How a pin names its group. A name that is too long keeps both ends, around a hash of the whole. Stored pins have
+ * these labels, so the rule must not change.
  */
 const labelOf = (group: string): string => {
   if (group.length <= labelLengthMax) return group

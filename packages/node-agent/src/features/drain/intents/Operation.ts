@@ -65,7 +65,7 @@ export const Operation = Schema.Struct({
   drain: Schema.optionalKey(Schema.Struct({ wasDrained: Schema.Boolean })),
   groups: Schema.Array(GroupIntent),
   /**
-   * Earlier releases stored this one intent, so it keeps its place. The drain reads it too, to know whether slots must
+   * Stored operations have this intent here, and not in `engines`. The drain reads it too, to know whether slots must
    * move.
    */
   valkey: Schema.optionalKey(ServersIntent),

@@ -10,7 +10,7 @@ import { PrimariesReport } from "../responses.ts"
 /** Says why the shard's primary is where it is. Fails with `otherwise` where the agents know no primaries. */
 export const whyPrimary = Effect.fnUntraced(function* (group: string, otherwise: CliFailure) {
   const report = yield* ask(PrimariesApi, (agent) => agent.state.primaries({ query: { group } })).pipe(
-    // An agent of an earlier release lacks the route.
+    // The agent refuses if it places no primaries, or does not know the group.
     Effect.mapError((failure) => (failure.code === exitCode.refused ? otherwise : failure))
   )
   if (report.groups.length === 0) return yield* otherwise

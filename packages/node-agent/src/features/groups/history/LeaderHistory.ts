@@ -51,7 +51,6 @@ export const makeLeaderHistory = Effect.fnUntraced(function* (
       Effect.flatMap(monotonicMillis, (atMillis) => learn(changes.map((change) => ({ ...change, atMillis })))),
     all: Effect.gen(function* () {
       const others = (yield* membership.members).filter(({ id, state }) => id !== membership.self && state === "alive")
-      // One of an earlier release knows no history.
       yield* gather(
         others.map(({ id }) => id),
         askFor

@@ -1,6 +1,6 @@
 /**
  * Combines the agents' observations of the engine. Each agent reads the engine node beside it and answers the others'
- * requests. Agents of earlier releases that lack the call are left out.
+ * requests. Agents without this feature are left out.
  */
 import type { GroupStatus } from "@coterie/election"
 import type { PeerCalls } from "@coterie/membership"

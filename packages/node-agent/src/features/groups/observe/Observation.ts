@@ -34,7 +34,7 @@ export const Observation = Schema.Struct({
   /** Transfers that the agent has just asked for, oldest first. */
   handOvers: Schema.optionalKey(Schema.Array(HandOver)),
   outsiders: Schema.optionalKey(Schema.Array(RejectedPeer)),
-  /** The agent sends the asker a hint when this observation changes. Agents of earlier releases send none. */
+  /** The agent sends the asker a hint when this observation changes. */
   hints: Schema.optionalKey(Schema.Boolean)
 })
 

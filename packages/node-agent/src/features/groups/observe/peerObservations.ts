@@ -16,10 +16,7 @@ const doubtInterval = Duration.millis(250)
 /** Timeout for a call to the address of an agent that is gone. */
 const nonMemberTimeout = Duration.millis(500)
 
-/**
- * How old an observation may be. Both requests ask for a hint at the next change. A release that lacks one gives a
- * fresh observation, and no hint.
- */
+/** How old an observation may be. Both requests ask for a hint at the next change. */
 export const wishes = { fresh: "withHint", lastPoll: "lastPoll" } as const
 /** Asks an agent what it observes. */
 export const observationCall = PeerCall.make({

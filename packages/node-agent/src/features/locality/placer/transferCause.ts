@@ -31,7 +31,6 @@ export const makeTransferCause = Effect.gen(function* () {
       return yield* new ConsensusError({ group, operation: "transfer", reason })
     }
     const isPinned = to !== undefined && pinnedReplica(known.pins, group) === to
-    // Earlier releases print the reason of a kind that they don't know.
     return isPinned ? { kind: "pin", reason: `an operator pinned it to ${to}` } : { kind: "locality" }
   })
   return cause

@@ -11,7 +11,7 @@ import { ifMissing } from "../../../runtime/engines/attempt.ts"
 import { DiskUnavailable, type ReplicaFailure, tryTo } from "../../../runtime/replicaFailure.ts"
 import { writeProbe } from "./writeProbe.ts"
 
-/** It holds a random id, which a copy keeps. Earlier releases would drop a new field of `host.json`. */
+/** It holds a random id, which a copy keeps. */
 export const idFile = "directory-id"
 
 /** What is at the path now. `inode` tells a copy from its original. */

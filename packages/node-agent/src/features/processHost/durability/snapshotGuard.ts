@@ -72,7 +72,7 @@ const protect = Effect.fnUntraced(function* (data: string, { directory: name, ot
 
 const retryMillis = 60_000
 
-/** Protects each process of a replica, also one that an earlier release has started. */
+/** Protects each process of a replica, also one that was running before this agent started. */
 export const guardSnapshots = Effect.fnUntraced(function* (
   engine: EngineProcesses,
   data: string,

@@ -17,7 +17,6 @@ import { AgentElection } from "../../../runtime/election/AgentElection.ts"
 import { shareFromLeader } from "../../../runtime/election/shareFromLeader.ts"
 import { onReload } from "../../../runtime/reload/Reloader.ts"
 import { sentencesOf } from "../../../runtime/status/core/sentencesOf.ts"
-import { findingsIn } from "../../../runtime/status/ProblemSource.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import { balanceLoop } from "../balance/balanceLoop.ts"
 import { makePlanRuns } from "../balance/planRuns.ts"
@@ -38,9 +37,9 @@ const progressCall = PeerCall.make({
   reply: Schema.Struct({
     mode: Schema.Literals(["advise", "act"]),
     wanted: Schema.optional(Schema.Natural),
-    /** Agents of earlier releases know only these sentences. */
+    /** The schema of 1.8 requires these sentences. */
     problems: Schema.Array(Schema.String),
-    findings: Schema.optional(Schema.Array(Finding))
+    findings: Schema.Array(Finding)
   })
 })
 
@@ -106,11 +105,7 @@ const shareProgress = Effect.fnUntraced(function* ({ findings, planning, setting
       findings: found
     }))
   )
-  return Effect.map(
-    Effect.suspend(ofLeader),
-    (reply): BalanceProgress | undefined =>
-      reply && { ...reply, findings: reply.findings ?? findingsIn("shards", reply) }
-  )
+  return Effect.suspend((): Effect.Effect<BalanceProgress | undefined> => ofLeader())
 })
 
 interface ShownPlan {

@@ -86,7 +86,7 @@ const addressesOf = (all: Machines, scheme: string, port: number) => {
   return { addresses, ...(omitted.length > 0 && { omitted: omitted.map(({ id }) => id) }) }
 }
 
-/** The agent that gets a request checks its port, because a coordinator of an earlier release would ignore it. */
+/** The agent that gets a request checks its port. */
 export const makeCheckPort = (reports: LastReports) =>
   Effect.map(makeMachines(reports), (machines) =>
     Effect.fnUntraced(function* (port: number | undefined) {

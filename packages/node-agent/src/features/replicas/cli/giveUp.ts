@@ -58,14 +58,9 @@ const untilRecovered = Effect.fnUntraced(function* ({ group, id, replica }: Grou
 
 const recorded = ({ group }: Consent) => `recorded; coterie why replicas ${group} shows the progress`
 
-/** An agent of an earlier release refuses the field `purge`, so it is sent only if it is set. */
 export const remove = ({ purge, ...params }: Consent & { readonly purge: boolean }) =>
   confirmChange(params, (how) =>
-    ask(
-      GroupListApi,
-      ({ groupList }) => groupList.delete({ params, payload: { ...how, ...(purge && { purge }) } }),
-      changePatience
-    )
+    ask(GroupListApi, ({ groupList }) => groupList.delete({ params, payload: { ...how, purge } }), changePatience)
   )
 
 /** Without a node, it only names a survivor. */

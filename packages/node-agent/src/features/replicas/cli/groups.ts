@@ -210,13 +210,13 @@ export const set = Effect.fnUntraced(function* ({
 const whyNotAwaited = (record: GroupRecord): string | undefined => {
   const { downNodes = [], group, hasQuorum, health = [], isHeldBack, isSuspended, problem } = record
   if (isHeldBack === true || isSuspended === true) return problem ?? `group ${group} is suspended`
-  if (downNodes.length === 0 || (hasQuorum !== true && 2 * downNodes.length < health.length)) return undefined
+  if (downNodes.length === 0 || (!hasQuorum && 2 * downNodes.length < health.length)) return undefined
   return `${fewOf(downNodes)} ${downNodes.length === 1 ? "is" : "are"} down; the agents go on, and coterie group show ${group} shows the progress`
 }
 
-/** The record's `ready` says only that the creation has ended. A coordinator of an earlier release omits `hasQuorum`. */
+/** The record's `ready` says only that the creation has ended. */
 const describeState = (record: GroupRecord): string => {
-  const { isHeldBack, isSuspended, state, voters, replicas, hasQuorum = 2 * voters > replicas } = record
+  const { hasQuorum, isHeldBack, isSuspended, state } = record
   if (isSuspended === true) return "suspended"
   if (state !== "ready") return state
   if (!hasQuorum) return "unavailable"

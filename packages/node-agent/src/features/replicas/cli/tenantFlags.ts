@@ -48,7 +48,7 @@ const readSize = (text: string) =>
     usageError(`--max-size must be a number with a unit, such as 500MiB or 2GB, not ${JSON.stringify(text)}`)
   )
 
-/** An agent of an earlier release refuses these fields, so only those that are given appear. `none` is null. */
+/** Only the flags that are given appear, so the other settings stay as they are. `none` is null. */
 export const readTenantFlags = Effect.fnUntraced(function* ({ clientCa, maxSize }: TenantFlags) {
   return {
     ...(clientCa !== undefined && { clientCa: clientCa === "none" ? null : yield* readCa(clientCa) }),

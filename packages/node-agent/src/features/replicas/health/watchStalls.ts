@@ -21,7 +21,7 @@ import { named } from "../model/records.ts"
 import type { LocalNode } from "../node/localReplicas.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
 
-/** Only a hint: the receiver goes by its own readings. Earlier releases lack the call. */
+/** Only a hint: the receiver goes by its own readings. */
 const watchCall = PeerCall.make({
   name: "replicas.watch-reads",
   request: Schema.Struct(named),

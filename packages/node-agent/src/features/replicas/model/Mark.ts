@@ -1,7 +1,4 @@
-/**
- * A mark or a lasting finding about a replica's data. Every agent stores all of them, in a file that earlier releases
- * leave alone.
- */
+/** A mark or a lasting finding about a replica's data. Every agent stores all of them, in a file of their own. */
 import { Schema } from "effect"
 
 import { named, Text } from "./records.ts"

@@ -12,7 +12,7 @@ const GroupSpec = Schema.Struct({
   /** Counts the changes of its settings, so that the nodes can show one that the registry has lost. */
   revision: Schema.optional(Schema.Natural),
   profile: Schema.String,
-  /** A coordinator of an earlier release drops it, and the nodes then put it back. */
+  /** If a stored registry lacks it, the nodes' records put it back. */
   port: Schema.optional(Schema.Natural),
   tenancy: Schema.optional(Tenancy),
   /** Its source and first node, until a majority of the wanted voters is first confirmed. */

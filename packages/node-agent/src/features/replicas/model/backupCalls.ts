@@ -41,7 +41,6 @@ export const describeBackupCall = PeerCall.make({
   isSlow: true
 })
 
-/** Earlier releases lack the call. */
 export const runningBackupsCall = PeerCall.make({
   name: "replicas.running-backups",
   request: Schema.Struct({ group: Schema.String }),

@@ -261,7 +261,7 @@ const StepRequest = Schema.Struct({
   token: Schema.optional(Schema.Finite),
   /** The agent looks for damage, even if the step does not need that. */
   inspects: Flag,
-  /** Without it, every failure is a sentence. */
+  /** Always true. Without it, an agent of 1.8 reports every failure as a sentence. */
   acceptsTypedErrors: Flag
 })
 export type StepRequest = typeof StepRequest.Type
@@ -289,7 +289,7 @@ const StepReply = Schema.Struct({
   sent: Schema.optional(
     Schema.Struct({
       change: Schema.String,
-      /** The id of the member that it concerns. Earlier releases don't say. */
+      /** The id of the member that it concerns. */
       member: Text,
       outcome: Schema.Literals(["Accepted", "NotYet", "Refused", "Unknown"]),
       detail: Text
@@ -326,10 +326,7 @@ export const BootstrapCommand = Schema.Struct({
   survivor: Text,
   /** A recovered group serves at once, so it gets all of them. A new group gets only its tenancy. */
   ...settingsFields,
-  /**
-   * The ids that the commit of the recovery ends. A coordinator of an earlier release sends none, and has committed
-   * already.
-   */
+  /** For a recovery or a restore: the ids that its commit ends. */
   voids: Schema.optional(Names)
 })
 export type BootstrapCommand = typeof BootstrapCommand.Type
@@ -355,7 +352,6 @@ export const RestoreSource = Schema.TaggedUnion({
 const RestoreCommand = Schema.Struct({ command: BootstrapCommand, from: RestoreSource })
 export type RestoreCommand = typeof RestoreCommand.Type
 
-/** It is apart from `foundCall`, because an earlier release would ignore the source and start an empty replica. */
 export const restoreCopyCall = PeerCall.make({
   name: "replicas.restore-copy",
   request: RestoreCommand,

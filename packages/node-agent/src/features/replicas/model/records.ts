@@ -125,9 +125,8 @@ export const Records = Schema.Struct({
    * foreign.
    */
   knownNodes: Schema.optional(Names),
-  /** One for each replica. Absent in the report of an agent that keeps none: one of an earlier release, or without keys. */
+  /** One for each replica. Absent in the report of an agent that keeps none, such as one without keys. */
   records: Schema.optional(Schema.Array(MembershipRecord)),
-  /** Absent in the report of an earlier release, whose copies wait for no commit. */
   copies: Schema.optional(Schema.Array(PendingCopy)),
   /**
    * The replicas that are stopped until the restore with this id has ended. Absent in the report of a node that cannot

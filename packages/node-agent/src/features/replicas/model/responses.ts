@@ -179,7 +179,7 @@ export const GroupRecord = Schema.Struct({
   voters: Schema.Natural,
   isWhole: Schema.Boolean,
   /** False while no majority of its voters follows a leader. */
-  hasQuorum: Schema.optional(Schema.Boolean),
+  hasQuorum: Schema.Boolean,
   /** One for each voter. */
   health: Schema.optional(Schema.Array(Schema.Struct({ name: Schema.String, node: Text, ...ReplicaHealth.fields }))),
   /** The agents keep some of its replicas stopped, for its limit or for room. `problem` says what to do. */

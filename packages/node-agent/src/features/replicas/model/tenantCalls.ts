@@ -1,7 +1,4 @@
-/**
- * Any agent asks any node what its host can say about a tenant. An earlier release lacks the call, and so shows that it
- * lacks the settings too.
- */
+/** Any agent asks any node what its host can say about a tenant. */
 import { PeerCall } from "@coterie/membership"
 import { Schema } from "effect"
 

@@ -80,7 +80,6 @@ export const openMarkStore = Effect.fnUntraced(function* (path: string) {
       if (current().size === 0) return true
       return (yield* gather(livingAgents(yield* members), storeAt)).answers.length > 0
     }),
-    /** An agent of an earlier release has none. */
     learnFrom: (agent: string) =>
       agent === self ? Effect.void : Effect.ignore(Effect.flatMap(listCall.call(calls, agent), learn))
   }

@@ -46,16 +46,12 @@ export const makeBootstrapper = Effect.fnUntraced(function* (node: LocalNode, lo
   // No coordinator commits an unfinished copy. So after a restart, the node aborts such a copy by itself.
   for (const { id, isBuilt } of copies()) if (isBuilt !== true) yield* Effect.forkScoped(Effect.ignore(end(id, abort)))
   const recover = (command: BootstrapCommand, backup: Backup | undefined) =>
-    buildCopy(command, backup, node, local).pipe(
-      Effect.tap(() => (command.voids === undefined ? end(command.spec.id, commit) : Effect.void)),
-      Effect.tapError(() => Effect.ignore(end(command.spec.id, abort)))
-    )
+    buildCopy(command, backup, node, local).pipe(Effect.tapError(() => Effect.ignore(end(command.spec.id, abort))))
   return {
     /** Returns the host's warnings. The work continues if its caller is interrupted. A failure leaves no replica behind. */
     found: Effect.fnUntraced(function* (command: BootstrapCommand, backup?: Backup) {
-      const { group, name, survivor, voids } = command
-      const work =
-        (survivor ?? voids) === undefined ? createFirst(command, backup, node, local) : recover(command, backup)
+      const { group, name, voids } = command
+      const work = voids === undefined ? createFirst(command, backup, node, local) : recover(command, backup)
       const fiber = commands.get(name)?.fiber ?? (yield* Effect.forkIn(work, scope))
       forgetOldest(commands.set(name, { group, fiber }))
       return yield* Fiber.join(fiber)

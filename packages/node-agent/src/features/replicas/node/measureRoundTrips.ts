@@ -32,15 +32,9 @@ export const serveRoundTrips = Effect.gen(function* () {
   const { self } = yield* Membership
   const calls = yield* PeerCalls
   const ping = (peer: string) =>
-    pingCall.call(calls, peer).pipe(
-      // An agent of an earlier release refuses the call, which takes a round trip too.
-      Effect.catchIf(
-        ({ reason }) => reason === "no_answer",
-        () => Effect.void
-      ),
-      Effect.timed,
-      Effect.match({ onSuccess: ([time]) => Duration.toMillis(time), onFailure: () => Infinity })
-    )
+    pingCall
+      .call(calls, peer)
+      .pipe(Effect.timed, Effect.match({ onSuccess: ([time]) => Duration.toMillis(time), onFailure: () => Infinity }))
   const fastestTo = (peer: string) =>
     Effect.map(Effect.replicateEffect(ping(peer), samples), (times) => [peer, Math.min(...times)] as const)
   const measure = (peers: ReadonlyArray<string>) =>

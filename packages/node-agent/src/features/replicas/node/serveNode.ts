@@ -104,7 +104,7 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
   }
 })
 
-/** Agents of all releases exchange a failure as its message. */
+/** Agents exchange a failure as its message. */
 const delegateWork = <Request, Reply>(
   call: PeerCall<Request, Reply, string>,
   work: (request: Request) => Effect.Effect<Reply, ReplicaFailure | string>,

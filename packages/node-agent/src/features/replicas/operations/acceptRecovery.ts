@@ -31,7 +31,8 @@ export const acceptRecovery = Effect.fnUntraced(function* (
   const named = replicas.filter(isMeant(request, status))
   const node = named[0]?.node
   if (node === undefined) return yield* refuse(`no responding node reports a replica of group ${group} on ${from}`)
-  if (cluster.nodes.get(node)?.keepsRecords !== true) return yield* refuse(`upgrade the agent on ${node} first`)
+  if (cluster.nodes.get(node)?.keepsRecords !== true)
+    return yield* refuse(`the agent on ${node} keeps no records; give it the same keys and election as the others`)
   const advice = "first recover it with the engine's own tools, so that it runs and has a leader"
   if (!named.some(({ isRunning }) => isRunning))
     return yield* refuse(`the replica on ${from} is not running; ${advice}`)

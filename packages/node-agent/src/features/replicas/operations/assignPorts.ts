@@ -50,7 +50,7 @@ export const makePortClaims = (entries: Registry["entries"], { forwarder }: Chec
   return { claimPort, ports }
 }
 
-/** For a group from an earlier release, or from a time when the nodes had no port in common. */
+/** For a group that was stored without a port, as when the nodes had no port in common. */
 export const assignMissingPort = Effect.fnUntraced(function* (
   group: string,
   registry: RegistryKeeper,

@@ -57,7 +57,7 @@ const purgeEverywhere = Effect.fnUntraced(function* (group: string, awaited: Rea
   )
   return left.length === 0
     ? "its space is free; its backups stay until they expire"
-    : `its data may still be on ${listed(left.map(({ id }) => id))}; repeat the command once an agent of this release responds there`
+    : `its data may still be on ${listed(left.map(({ id }) => id))}; repeat the command once an agent responds there`
 })
 
 /** A leftover of a group that the registry does not know can be deleted too. */

@@ -13,7 +13,6 @@ import { type ActiveRound, snapshotOf } from "../reconciler/GroupTools.ts"
 import { announce } from "../reconciler/recordStep.ts"
 import { readGroup } from "../reconciler/takeStep.ts"
 import { nodeOfMember } from "../state/core/ClusterState.ts"
-import { isInspected } from "../state/core/earlierReleases.ts"
 import type { GroupSnapshot } from "../state/core/groupStatus.ts"
 import { holdOf } from "../state/core/holds.ts"
 import { checkedSnapshot, idOf, isMeant } from "./preconditions.ts"
@@ -39,10 +38,6 @@ export const discardReplica = Effect.fnUntraced(function* (request: ReplicaReque
   const { reading } = yield* Effect.mapError(readGroup(inspectionWithout(name, snapshot), tools), ({ summary }) =>
     refuse(`group ${group} cannot be read (${summary}), ${noMajority}`)
   )
-  if (!isInspected(reading))
-    return yield* refuse(
-      `an agent of an earlier release cannot tell whether the voters of group ${group} are sound; upgrade the agent of another voter first`
-    )
   const voters = reading.members.filter(({ isVoter }) => isVoter)
   const sound = voters.filter(
     (one) => one.name !== name && one.answers && one.isCaughtUp === true && one.damage === undefined

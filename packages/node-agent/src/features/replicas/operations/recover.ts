@@ -27,11 +27,11 @@ import { announce } from "../reconciler/recordStep.ts"
 import { readGroup } from "../reconciler/takeStep.ts"
 import type { Registry } from "../registry/Registry.ts"
 import { runsProfile } from "../scheduler/core/filters.ts"
-import { awaitsCommit, mayHaveBeenSource } from "../state/core/earlierReleases.ts"
 import type { CoordinatedGroup, GroupSnapshot } from "../state/core/groupStatus.ts"
 import { acceptRecovery } from "./acceptRecovery.ts"
 import { checkPhase, committing, type Copy, patience, planCopy, settleCopy, unsettled } from "./copies.ts"
 import { recoverFrom } from "./core/commandLines.ts"
+import { mayHaveBeenSource } from "./core/earlierRecoveries.ts"
 import { bootstrapOn } from "./create.ts"
 import { checkedSnapshot, idOf, tokenToAct } from "./preconditions.ts"
 import { nameSurvivor, survivorOn, whatIsGivenUp } from "./survivors.ts"
@@ -142,15 +142,13 @@ const buildAndCommit = Effect.fnUntraced(function* (
   registry: Registry,
   tools: GroupTools
 ) {
-  const { command, node, snapshot } = copy
+  const { command, node } = copy
   const { group, survivor: source } = command
   const { id } = command.spec
   const settle = Effect.isSuccess(settleCopy({ group, id, node }, registry, tools))
-  const isPending = awaitsCommit(snapshot.cluster.nodes.get(node))
   const checkStillLost = Effect.gen(function* () {
     yield* refreshNodes(group, tools)
-    if (!hadQuorum && isPending && (yield* hasQuorum(group, tools)))
-      return yield* refuse(`group ${group} has regained its quorum`)
+    if (!hadQuorum && (yield* hasQuorum(group, tools))) return yield* refuse(`group ${group} has regained its quorum`)
   })
   const attempt = Effect.gen(function* () {
     const warnings = yield* Effect.tap(bootstrapOn(node, command, tools), checkStillLost)
@@ -162,7 +160,7 @@ const buildAndCommit = Effect.fnUntraced(function* (
   )
   // The old replicas stop before the copy serves.
   yield* refreshNodes(group, tools)
-  if (!(yield* settle) && isPending) return yield* unsettled("recovery", copy)
+  if (!(yield* settle)) return yield* unsettled("recovery", copy)
   yield* tools.records.store(yield* snapshotOf(group, tools))
   return warnings
 })

@@ -66,9 +66,11 @@ const checkRequest = Effect.fnUntraced(function* (request: RestoreRequest, snaps
     )
   yield* Effect.andThen(checkId(request, [spec.id]), checkPhase(snapshot))
   // Any of them may coordinate next, and must then let the old voters run again.
-  const older = [...nodes.values()].filter((one) => responds(one) && one.held === undefined).map((one) => one.id)
-  if (older.length > 0)
-    return yield* refuse(`upgrade the agents on ${listed(older)} first; a custom host also needs founder.resume`)
+  const unable = [...nodes.values()].filter((one) => responds(one) && one.held === undefined).map((one) => one.id)
+  if (unable.length > 0)
+    return yield* refuse(
+      `${listed(unable)} cannot let a stopped voter run again; give the custom host there founder.resume`
+    )
   if (!runsProfile(nodes.get(node), spec.profile))
     return yield* refuse(`${node} cannot run the profile ${spec.profile}; send the file to another agent`)
   if (from._tag === "Listed") yield* checkSource(request, from.name, spec.source)

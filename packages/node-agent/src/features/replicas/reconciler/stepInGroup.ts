@@ -33,7 +33,6 @@ import { sendChange } from "../../groups/sendChange.ts"
 import type { InspectingNode } from "../health/Inspector.ts"
 import { type MarkKind, markOf } from "../model/core/marks.ts"
 import { type HostCommand, stepCall, type StepFailure, type StepReply, type StepRequest } from "../model/nodeCalls.ts"
-import { withFlags } from "../node/core/settings.ts"
 import { guarded, trustsData } from "./core/guards.ts"
 import { findFaults } from "./findFaults.ts"
 import type { ClosePort } from "./servePorts.ts"
@@ -80,14 +79,11 @@ const stepInGroup = Effect.fnUntraced(function* (
 
 const cause = { kind: "replicas", reason: "the old leader's replica is being removed" }
 
-const chooseStep = Effect.fnUntraced(function* (
-  { acceptsTypedErrors, facts, group, inspects, token }: StepRequest,
-  node: InspectingNode
-) {
+const chooseStep = Effect.fnUntraced(function* ({ facts, group, inspects, token }: StepRequest, node: InspectingNode) {
   const driver = yield* fromSentence(node.engine.members)
   if (driver === undefined) return yield* new Refused({ message: "its engine cannot change members" })
   const read = Effect.mapError(driver.read(group), ({ reason: { _tag, message } }): StepError =>
-    _tag === "Unauthorized" && acceptsTypedErrors === true ? { _tag, message } : new Failed({ message })
+    _tag === "Unauthorized" ? { _tag, message } : new Failed({ message })
   )
   const first = yield* read
   const proposed = handOverIfDiscarded(nextReplicaStep(facts, first.reading), facts, first, node)
@@ -206,10 +202,7 @@ const newcomerOf = ({ name, peerAddress, url }: HostedReplica): Newcomer => ({
   clientAddress: url.replace(/^\w+:\/\//, "").replace(/\/$/, "")
 })
 
-/**
- * Agents of earlier releases run `command`. They cannot fall back if the engine refuses a flag, so it has only the
- * basic ones.
- */
+/** The node prefers `launch`, to which it adds the copied flags. */
 const commandFor = Effect.fnUntraced(function* (
   order: HostOrder,
   { replicas }: Facts,
@@ -220,11 +213,10 @@ const commandFor = Effect.fnUntraced(function* (
   const newcomer = newcomerOf(replica)
   if (view.replicaCommand === undefined) return { command: view.startCommand(newcomer, order.role).command }
   const launch = yield* view.replicaCommand(newcomer, order.role)
-  const basic = { flags: launch.flags?.filter(({ kind }) => kind === "basic"), refused: [] }
   // An admitted learner gets its name only once it has run. A node that joins by itself may refuse a flag after its join.
   const { joinsAs, members } = view.reading
   const hasRun = joinsAs === "learner" && members.some(({ name }) => name === order.name)
-  return { command: withFlags(launch.command, basic, order.role), launch: { ...launch, hasRun } }
+  return { command: launch.command, launch: { ...launch, hasRun } }
 })
 
 /** Whether the step would restart a replica that is still opening its data. */

@@ -13,7 +13,7 @@ import { describeReason } from "../model/core/lifecycle/Reason.ts"
 import type { HostCommand, StepReply, StepRequest } from "../model/nodeCalls.ts"
 import type { ClusterStatus } from "../scheduler/core/Round.ts"
 import type { Task } from "../scheduler/core/selectTasks.ts"
-import { findsDamage, tellsOfRefusal } from "../state/core/earlierReleases.ts"
+import { findsDamage } from "../state/core/ClusterState.ts"
 import type { StepResult } from "../state/core/GroupProgress.ts"
 import { type CoordinatedGroup, damagedVoters, type GroupSnapshot } from "../state/core/groupStatus.ts"
 import { hasHostFault } from "../state/core/hostFaults.ts"
@@ -113,7 +113,7 @@ export const readGroup = Effect.fnUntraced(function* (request: StepRequest, tool
     )
     if (Result.isSuccess(reply)) return rechecked(reply.success, node, yield* snapshot)
     const { failure } = reply
-    const isUnauthorized = typeof failure === "string" ? tellsOfRefusal(failure) : failure._tag === "Unauthorized"
+    const isUnauthorized = typeof failure !== "string" && failure._tag === "Unauthorized"
     first ??= { summary: `${node} cannot read it: ${messageOf(failure)}`, isUnauthorized }
   }
   const [conflict] = (yield* snapshot).status.conflicts
@@ -124,7 +124,7 @@ export const readGroup = Effect.fnUntraced(function* (request: StepRequest, tool
   )
 })
 
-/** The facts may be older than a quarantine, and an agent of an earlier release knows nothing of it. */
+/** The facts may be older than a quarantine. */
 const rechecked = (reply: StepReply, delegate: string, { status, cluster }: GroupSnapshot): StepReply => {
   const distrusted = distrustedIn(status)
   const members = reply.reading.members.map((member) =>

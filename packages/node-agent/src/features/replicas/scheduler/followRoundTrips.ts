@@ -77,7 +77,7 @@ export const followRoundTrips = Effect.fnUntraced(function* (
 
 /**
  * By the node that is to measure, the links that were asked for least often first. The two ends take turns, as one may
- * be of an earlier release.
+ * fail to measure.
  */
 const dueLinks = (nodes: ReadonlyArray<string>, links: ReadonlyMap<string, Link>, now: number) => {
   const due = nodes.flatMap((one, first) =>

@@ -1,7 +1,4 @@
-/**
- * Checks a request's CA and limit, and describes a tenant. The agent that gets the request does both, because a
- * coordinator of an earlier release would ignore the new fields, and create the group without them.
- */
+/** Checks a request's CA and limit, and describes a tenant. The agent that gets the request does both. */
 import { X509Certificate } from "node:crypto"
 
 import { fewOf, formatBytes, listed } from "@coterie/election/rules"
@@ -107,7 +104,7 @@ const refusalOf = (
   if (typeof maxBytes === "number" && !(Number.isSafeInteger(maxBytes) && maxBytes >= limitMin))
     return `a group's limit is a whole number of bytes, and at least ${formatBytes(limitMin)}`
   if ((clientCa ?? maxBytes ?? undefined) !== undefined && unable.length > 0)
-    return `${fewOf(unable)} did not confirm support for a CA or a limit; upgrade or start those agents first, or give a custom host the member tenants`
+    return `${fewOf(unable)} did not confirm support for a CA or a limit; start those agents first, or give a custom host the member tenants`
   const open = facts.filter((one) => one.profile?.verifiesClients === false).map(({ agent }) => agent)
   return typeof clientCa === "string" && open.length > 0
     ? `on ${fewOf(open)}, the profile ${profile} does not verify clients' certificates, so a CA would keep nobody out; coterie init --tls writes the flags`

@@ -1,19 +1,19 @@
 /** A restart through the agents. */
-import type { EngineReading, ReplicaGroup } from "@coterie/election"
-import { fewOf, groupName } from "@coterie/election/rules"
-import { Duration, Effect, Hash } from "effect"
+import type { ReplicaGroup } from "@coterie/election"
+import { groupName } from "@coterie/election/rules"
+import { Duration, Effect } from "effect"
 
 import { ask } from "../../../cli/client/askAgent.ts"
 import { despiteSignals } from "../../../cli/despiteSignals.ts"
+import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { note } from "../../../cli/print/output.ts"
 import { printable } from "../../../cli/print/table.ts"
-import { groupPhrase } from "../../../core/groupPhrase.ts"
 import { titleOf } from "../../../runtime/engines/core/leadership.ts"
 import { HandOverFailed, type Move } from "../../../runtime/engines/HandOver.ts"
 import { GroupTransferApi, StepDownApi } from "../../groups/api.ts"
-import type { RestartRequest, Turn, View } from "../core/RestartRequest.ts"
+import type { Turn, View } from "../core/RestartRequest.ts"
 import type { RestartFacts, RestartNode } from "../responses.ts"
-import { askOkToStop, askRestart } from "./askAgents.ts"
+import { type askOkToStop, askRestart } from "./askAgents.ts"
 import type { ClusterAccess } from "./ClusterAccess.ts"
 import { NotYet } from "./waiting.ts"
 
@@ -21,17 +21,15 @@ export type Asking = Effect.Services<ReturnType<typeof askOkToStop>>
 
 const queryLengthMax = 8000
 
+const noFacts = "the agent sent no reading of the engine; use the same release for the command and the agent"
+
 const transferTime = Duration.seconds(60)
 
-/**
- * The agent that answers may be upgraded during the restart, so each answer says again whether it has the facts to plan
- * with.
- */
 export const makeAgentsAccess = (stopped: ReadonlyArray<string> = []): ClusterAccess<Asking> => {
   // One tenant must not block the restart of another, so only the groups of the stopped replicas are read.
   const scope = stopped.length === 0 || stopped.join().length > queryLengthMax ? {} : { of: stopped.join() }
-  let routes: ReadonlyMap<string, RestartFacts["routes"][number]> | undefined
-  const routeOf = (group: ReplicaGroup) => routes?.get(titleOf(group))
+  let routes: ReadonlyMap<string, RestartFacts["routes"][number]> = new Map()
+  const routeOf = (group: ReplicaGroup) => routes.get(titleOf(group))
   // The agents' own failovers waive no finding.
   const idOf = ({ group, ignored = [] }: Move) =>
     group.rule === "promotion" && ignored.length > 0 ? undefined : routeOf(group)?.id
@@ -43,8 +41,9 @@ export const makeAgentsAccess = (stopped: ReadonlyArray<string> = []): ClusterAc
   return {
     read: Effect.fnUntraced(function* (reading) {
       const { facts, nodes } = yield* askRestart((agent) => agent.nodes({ query: { reading, ...scope } }))
-      routes = facts && new Map(facts.routes.map((route) => [route.title, route]))
-      return { nodes, chooserOf, ...(facts ?? { reading: membersOnly(nodes), draining: [] }) }
+      if (facts === undefined) return yield* new CliFailure({ code: exitCode.refused, detail: noFacts })
+      routes = new Map(facts.routes.map((route) => [route.title, route]))
+      return { nodes, chooserOf, ...facts }
     }),
     checkHandOver: Effect.fnUntraced(function* (move) {
       if (idOf(move) === undefined) return (yield* askSession(move, true)).unchecked ?? []
@@ -58,11 +57,9 @@ export const makeAgentsAccess = (stopped: ReadonlyArray<string> = []): ClusterAc
         ? despiteSignals(title, run, (leader) => `${leader} now leads ${title}`)
         : run
     },
-    confirm: (turn, request, view) =>
-      Effect.catchTag(
-        routes === undefined ? confirmWithoutFacts(turn, request, view) : keepPrimariesAway(turn, view),
-        "HandOverFailed",
-        ({ detail }) => Effect.fail(new NotYet({ reason: detail }))
+    confirm: (turn, _, view) =>
+      Effect.catchTag(keepPrimariesAway(turn, view), "HandOverFailed", ({ detail }) =>
+        Effect.fail(new NotYet({ reason: detail }))
       ),
     howToGoOn: ({ left, result }) => {
       if (left.length === 0) return "coterie leader GROUP --transfer NODE moves them"
@@ -136,31 +133,3 @@ const stepDownAll = Effect.fnUntraced(function* (nodes: ReadonlyArray<RestartNod
 
 const keepPrimariesAway = ({ members }: Turn, { nodes }: View) =>
   stepDownAll(nodes.filter(({ leadCount, name }) => leadCount === 0 && members.includes(name)))
-
-/** An agent of an earlier release shows no groups, so nothing can be planned ahead. */
-const membersOnly = (nodes: ReadonlyArray<RestartNode>): EngineReading => ({
-  members: nodes.map(({ name }) => ({ name })),
-  groups: [],
-  findings: [],
-  unchecked: []
-})
-
-/** Such an agent judges the stop itself, and says what to hand over. */
-const confirmWithoutFacts = Effect.fnUntraced(function* ({ members }: Turn, { left }: RestartRequest, { nodes }: View) {
-  const { isOk, reasons } = yield* askOkToStop(members)
-  if (!isOk) return yield* new NotYet({ reason: `not ok to stop ${fewOf(members)}: ${reasons.join("; ")}` })
-  const stopping = nodes.filter(({ name }) => members.includes(name))
-  yield* stepDownAll(stopping)
-  const transfers = stopping.flatMap((node) => (node.answers ? node.transfers : []))
-  const handOver = ({ group, successors }: RestartNode["transfers"][number]) => {
-    const staying = successors.filter((id) => !members.includes(id))
-    const restarted = staying.filter((id) => !left.includes(id))
-    const choice = restarted.length > 0 ? restarted : staying
-    const to = choice[Math.abs(Hash.string(group)) % choice.length]
-    return to === undefined
-      ? Effect.succeed(`no other voter can lead ${groupPhrase(group)}; start or undrain one`)
-      : Effect.as(transfer(group, to), `${groupPhrase(group, "the engine's leader")} is moving to ${to}`)
-  }
-  const [reason] = yield* Effect.forEach(transfers, handOver, { concurrency: 8 })
-  if (reason !== undefined) return yield* new NotYet({ reason })
-})

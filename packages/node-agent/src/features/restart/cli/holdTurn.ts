@@ -30,8 +30,6 @@ export const holdTurn = Effect.fnUntraced(function* (nodes: ReadonlyArray<string
   const drained = new Set<string>()
   const save = Effect.fnUntraced(function* (next: RestartProgress, limit: Duration.Duration) {
     const { unfinished } = yield* patiently(limit, renew({ progress: next }))
-    // A leader of an earlier release drains only the first agent, so wait for the drains that the leader's response
-    // lists.
     for (const agent of unfinished === undefined ? [] : drainsOf(unfinished)) {
       if (!drained.has(agent)) yield* awaitDrain(agent, limit)
       drained.add(agent)

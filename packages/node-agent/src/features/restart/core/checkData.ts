@@ -86,7 +86,6 @@ const inOldDirectory = (name: string): string =>
 const checkPosition = (was: ReplicaGroup, now: ReplicaGroup, name: string): ReadonlyArray<DataCheck> => {
   const before = was.position
   const after = now.position
-  // An agent of an earlier release reports no position.
   if (before?.value === undefined || after === undefined) return []
   // A client may create a lost group again, so a new one is the user's doing only if other copies stayed up.
   if (was.copies.length > 1 && before.created !== after.created) return []

@@ -37,8 +37,7 @@ export const commandsFor = (
     const turn = turnPlaceOf(node, by)
     const values: Readonly<Record<string, string | undefined>> = {
       node: name,
-      // Agents of earlier releases keep the brackets of IPv6.
-      host: (isForNode ? (advertisedHost ?? host) : host)?.replace(/^\[(.*)\]$/, "$1"),
+      host: isForNode ? (advertisedHost ?? host) : host,
       zone,
       port,
       agent: agent?.id

@@ -21,13 +21,13 @@ const SentWait = Schema.Struct({
   isProblem: Schema.Boolean,
   sentence: Schema.String
 })
-/** Agents of earlier releases know only the sentences. */
+/** The schema of 1.8 requires the sentences. */
 const waitsCall = PeerCall.make({
   name: "slots.waits",
   reply: Schema.Struct({
     problems: Sentences,
     notes: Sentences,
-    waits: Schema.optional(Schema.Array(SentWait))
+    waits: Schema.Array(SentWait)
   })
 })
 
@@ -58,12 +58,7 @@ export const makeSlotWaits = Effect.fnUntraced(function* (
     )
   )
   const ofLeader = yield* shareFromLeader(waitsCall, () => Effect.succeed({ ...waitSentences(latest), waits: latest }))
-  const asked = Effect.map(Effect.suspend(ofLeader), (reply) =>
-    reply === undefined ? latest : (reply.waits ?? [...waitsOf(reply.problems, true), ...waitsOf(reply.notes, false)])
-  )
+  const asked = Effect.map(Effect.suspend(ofLeader), (reply) => reply?.waits ?? latest)
   // The status asks every second, and each call to a slow leader counts against its circuit breaker.
   return { fresh, recent: (yield* makeSteadyCache(asked, watchInterval)).get } satisfies SlotWaits
 })
-
-const waitsOf = (sentences: ReadonlyArray<string>, isProblem: boolean): ReadonlyArray<Wait> =>
-  sentences.map((sentence) => ({ subject: sentence, isProblem, sentence }))

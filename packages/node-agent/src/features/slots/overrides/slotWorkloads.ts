@@ -69,7 +69,7 @@ const hindrance = Effect.fnUntraced(function* ({
   const labels = (yield* membership.members).find(({ id }) => id === leader)?.metadata
   if (labels?.[serverLabel] === undefined)
     return {
-      waitsFor: `${leader} leads the agents and names no Valkey server; give it the backend, or upgrade it`
+      waitsFor: `${leader} leads the agents and names no Valkey server; give it the backend`
     }
   return { waitsFor: problem?.sentence }
 })

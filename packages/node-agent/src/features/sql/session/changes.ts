@@ -122,9 +122,6 @@ const outcomeOf = (
 }
 
 const undeclaredOutcome = ({ reason, response }: HttpClientError.HttpClientError) => {
-  if (response?.status === 404)
-    return () =>
-      sqlError(sqlState.notSupported, "this agent cannot store several changes together; is it of an older release?")
   if (response !== undefined) return response.status >= 400 && response.status < 500 ? fromCliFailure : undefined
   // Without a connection, nothing was sent.
   return Predicate.hasProperty(reason.cause, "syscall") &&

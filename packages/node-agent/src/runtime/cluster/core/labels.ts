@@ -6,5 +6,5 @@
  */
 export const serverLabel = "coterie/server"
 
-/** The value of `serverLabel` for an agent that belongs to no server. It matches no server in earlier releases either. */
+/** The value of `serverLabel` for an agent that belongs to no server. */
 export const noServer = "none"

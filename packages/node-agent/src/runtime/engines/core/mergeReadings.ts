@@ -48,7 +48,7 @@ export const mergeReadings = (own: EngineReading, theirs: ReadonlyMap<string, En
   }
 }
 
-/** An agent resolves its own host's name differently, often to loopback, and an earlier release resolves nothing. */
+/** An agent resolves its own host's name differently, often to loopback. */
 const withOwnAddresses = (theirs: EngineMember | undefined, own: EngineMember): EngineMember => {
   if (theirs === undefined) return own
   const { hostAddresses = [] } = own
@@ -86,7 +86,7 @@ export const withUncheckedMembers = (reading: EngineReading, names: ReadonlyArra
       ...reading.unchecked,
       {
         what: `the health of ${fewOf(names)}, which this agent does not reach`,
-        needs: "an agent of this release beside each, or a route from here"
+        needs: "an agent beside each, or a route from here"
       }
     ]
   }

@@ -33,7 +33,7 @@ export const twoLeaders = rule({
   page: {
     meaning:
       "Several agents act as the leader, so they may make conflicting moves. The agents' configurations differ, or a state directory or the lease store has lost data.",
-    seen: "`status` asks every voter whether it leads, and asks again if several do. A leader does the same every 30 s. Agents of release 1.1.0 and earlier don't respond.",
+    seen: "`status` asks every voter whether it leads, and asks again if several do. A leader does the same every 30 s.",
     remedy: "Give all agents the same voters and election settings."
   }
 })
@@ -68,7 +68,7 @@ export const notListed = rule({
   detect: (waiting: ReadonlyArray<string>) => waiting.map(about),
   summary: ({ subject }) => `agent ${subject} is waiting for its place in the agents' list, or has been replaced`,
   remedy: ({ subject }) =>
-    `if ${subject} was replaced or decommissioned, stop its agent and ask another one; if it keeps waiting, set decommission.enabled on every agent, upgrade those of earlier releases, and check that ${subject} is not running twice`,
+    `if ${subject} was replaced or decommissioned, stop its agent and ask another one; if it keeps waiting, set decommission.enabled on every agent, and check that ${subject} is not running twice`,
   page: {
     meaning:
       "A new agent has asked to join, and the agents' leader has not added it yet. Or a replaced machine has returned. An agent that the list lacks is not ready, and its other findings are unreliable.",
@@ -137,7 +137,7 @@ export const featureProblem = rule({
   summary: ({ subject }) => subject,
   page: {
     meaning: "A feature reports a problem or a note that has no code of its own.",
-    seen: "A custom feature, or an agent of an earlier release, has given it as a plain sentence.",
+    seen: "A custom feature has given it as a plain sentence.",
     remedy:
       "Do what the sentence says. The code is printed with its source, such as `feature.problem:backups`. Mute it in that form, because the bare code mutes the sentences of every feature."
   }

@@ -35,12 +35,12 @@ const delegateAt = (leadership) => {
   return { noted, step }
 }
 
-it.effect("refuses a step with an older token, and takes one of an earlier release, which has none", () =>
+it.effect("refuses a step with an older token, or with none", () =>
   Effect.gen(function* () {
     const { step } = delegateAt({ leader: undefined, term: 9 })
     assert.strictEqual(yield* step(5), "TransferLeadership")
     assert.match(yield* step(4), /^the step has the fencing token 4, and an agent has seen 5$/)
-    assert.strictEqual(yield* step(undefined), "TransferLeadership")
+    assert.match(yield* step(undefined), /and an agent has seen 5$/)
   })
 )
 

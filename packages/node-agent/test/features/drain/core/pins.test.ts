@@ -6,11 +6,11 @@ import { groupOfPin, pinnedLeaders, pinnedReplica, pinOf } from "../../../../src
 
 const long = (middle: string) => `${"a".repeat(40)}${middle}${"z".repeat(40)}`
 
-it("a name of up to 57 characters is pinned as earlier releases pin it", () => {
+it("a name of up to 57 characters is its own label, as in stored pins", () => {
   assert.deepStrictEqual(pinOf("x".repeat(57)), { space: `leader:${"x".repeat(57)}`, shard: 0 })
 })
 
-it("the pin of a longer name is a decision that earlier releases accept", () => {
+it("the pin of a longer name is a valid decision", () => {
   for (const group of ["x".repeat(58), "x".repeat(512), `x${"🐘".repeat(100)}`]) {
     assert.isTrue(Schema.is(Decision)({ _tag: "pin", ...pinOf(group), node: "r1" }), group)
     assert.isTrue(pinOf(group).space.isWellFormed())

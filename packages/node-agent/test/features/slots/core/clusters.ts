@@ -26,7 +26,7 @@ export const shard = (slots: number, ...names: ReadonlyArray<string>): Shard => 
   }
 }
 
-/** An agent on a host; without a server it is of an earlier release. */
+/** An agent on a host; without a server, it has no label for one. */
 export const agent = (id: string, host: string, server?: string): AgentMember => ({
   id,
   address: `http://${host}:7482`,

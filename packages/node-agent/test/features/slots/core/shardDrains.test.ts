@@ -27,7 +27,7 @@ describe("a drain in a Valkey Cluster", () => {
     assert.deepStrictEqual(draining(before, drain("n1")), ["shard-a1"])
   })
 
-  it("goes by the host for an agent of an earlier release", () => {
+  it("goes by the host for an agent that has no label for its server", () => {
     assert.deepStrictEqual(draining(before, drain("old")), ["shard-c1"])
   })
 

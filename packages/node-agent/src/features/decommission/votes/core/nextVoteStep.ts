@@ -23,7 +23,7 @@ export interface VoteFacts {
   /** The agents that have been up for `replaceAfter`. */
   readonly steady: ReadonlyArray<string>
   readonly candidates: ReadonlyArray<Candidate>
-  /** Living members that have not responded, as those of earlier releases don't. */
+  /** Living members that have not responded. */
   readonly silent: ReadonlyArray<string>
   /** Nodes that a restart, a decommission or a replacement is working on. */
   readonly busy: ReadonlyArray<string>
@@ -52,7 +52,10 @@ export const nextVoteStep = (facts: VoteFacts): VoteStep | undefined => {
   const blocked = (problem: string, remedy: string) => ({ _tag: "Blocked" as const, voter, problem, remedy })
   if (isPaused && voter !== undefined) return blocked("automatic moves are paused", "run coterie resume")
   if (silent.length > 0)
-    return blocked(`${listed(silent)} did not respond`, "upgrade every agent of an earlier release")
+    return blocked(
+      `${listed(silent)} did not respond`,
+      "check that every agent can be reached, and has the feature decommission"
+    )
   if (list.voters.length - failing.length < quorumSize(list.voters.length))
     return blocked("too few voters can store the change", `repair ${listed(failing)}`)
   const spare = sparesOf(facts)[0]?.id

@@ -31,9 +31,9 @@ const portClosed = rule({
     `clients cannot reach a voter of ${named} (${first.group}, ${portProblem(first, round)})`,
   page: {
     meaning: "A machine has a voter of the group, but does not pass clients on to it at the group's port.",
-    seen: "Another program has the port, the forwarder cannot start or has no files left, or the agent is of an earlier release.",
+    seen: "Another program has the port, or the forwarder cannot start or has no files left.",
     remedy:
-      "Stop the other program, or choose another port with `coterie group set --port`. Otherwise read `forwarder/log` in the node's state directory, raise the limit on open files, or upgrade the agent. The port opens by itself."
+      "Stop the other program, or choose another port with `coterie group set --port`. Otherwise read `forwarder/log` in the node's state directory, or raise the limit on open files. The port opens by itself."
   }
 })
 

@@ -3,8 +3,7 @@
  *
  * The registry owns the value, and each replica's node keeps a copy, from which a lost registry is restored. So every
  * path must carry all of it. If a recovery copied only the number of replicas, the tenant's CA would be gone as soon as
- * the registry was lost too. The stored fields are those of earlier releases, so a node's record has `wanted` where the
- * registry has `replicas`.
+ * the registry was lost too. A node's stored record has `wanted` where the registry has `replicas`.
  */
 import type { MembershipRecord, Tenancy } from "../records.ts"
 import type { GroupSpec } from "../RegistryEntry.ts"
@@ -32,7 +31,7 @@ export const recordedIn = ({ port, revision, tenancy, wanted }: RecordedSettings
 export const settingsIn = ({ port, revision, tenancy, wanted }: RecordedSettings = {}): GroupSettings | undefined =>
   wanted === undefined ? undefined : { replicas: wanted, port, revision, tenancy }
 
-/** `after`, with the port of `before` if it has none. A coordinator of an earlier release drops the port. */
+/** `after`, with the port of `before` if it has none. A stored registry may lack the port. */
 export const keepingPort = <Settings extends Pick<GroupSettings, "port">>(
   before: Pick<GroupSettings, "port">,
   after: Settings

@@ -10,7 +10,6 @@ export interface Observation {
   readonly problem?: string | undefined
   /** `process`: neither its agent nor its group reaches it. */
   readonly hang?: "disk" | "process" | undefined
-  /** Absent in the report of an earlier release. */
   readonly isIsolated?: boolean | undefined
   /** Absent if it has not responded to its agent. */
   readonly view?: { readonly leader?: string | undefined } | undefined

@@ -31,7 +31,7 @@ export const recordFor = (
 
 const nameOf = (word: string): string => word.replace(/=.*/s, "")
 
-/** The command with the record's flags. A command from an agent of an earlier release has the basic ones already. */
+/** The command with the record's flags. A flag that the command has already is not added again. */
 export const withFlags = (
   [program = "", ...own]: ReadonlyArray<string>,
   { flags = [], refused }: Pick<StartRecord, "flags" | "refused">,
@@ -50,5 +50,5 @@ export const blockingDifferences = (
   differsIn: ReadonlyArray<string>,
   settings: ReplicaSettings | undefined
 ): ReadonlyArray<string> =>
-  // Nothing is reported if the host supplies the settings, or an agent of an earlier release has started the replica.
+  // Nothing is reported if the host supplies the settings, or no record of the start is stored.
   settings === undefined ? [] : differsIn.filter((setting) => !settings.refused.some(({ name }) => name === setting))

@@ -18,8 +18,7 @@ export const whyNoPorts = (
   const names = (some: typeof nodes) => listed(some.map(({ id }) => id).toSorted())
   const lacking = byAddress.get(undefined)
   const sharing = [...byAddress.values()].find(({ length }) => length > 1)
-  if (lacking !== undefined)
-    return `a group's port needs an agent of this release with replicas.host on ${names(lacking)}`
+  if (lacking !== undefined) return `a group's port needs an agent with replicas.host on ${names(lacking)}`
   return sharing && `${names(sharing)} have the same address, so they cannot listen at the same port`
 }
 

@@ -91,7 +91,7 @@ const committedSize = ({ follows, record, view }: ReportedReplica): number | und
 }
 
 /**
- * Earlier releases record no ended ids, and the nodes that have recorded one may be down. The chains then show the
+ * Stored records may lack the ended ids, and the nodes that have recorded one may be down. The chains then show the
  * order.
  */
 const supersedes = ({ hasMajority, identity }: OtherId, spec: GroupSpec, status: CoordinatedGroup): boolean => {
@@ -109,7 +109,7 @@ const withLostChange = (spec: GroupSpec, { replicas }: CoordinatedGroup): GroupS
   return later === undefined ? spec : { ...spec, ...keepingPort(spec, later) }
 }
 
-/** A coordinator of an earlier release drops the port whenever it writes the registry. */
+/** A stored registry may lack a port that the nodes' records have. */
 const withLostPort = (spec: GroupSpec, { cluster, status }: GroupSnapshot): GroupSpec => {
   const port = spec.port ?? recordedPort(status.replicas, cluster.ends)
   return port === spec.port ? spec : { ...spec, port }

@@ -2,12 +2,12 @@
 import { hasUnsettledRecovery } from "../../model/core/lifecycle/codec.ts"
 import type { GroupSpec, RegistryEntry } from "../../model/RegistryEntry.ts"
 import { isBootstrapping } from "../../state/core/ClusterState.ts"
-import { settleEarlierRecovery } from "../../state/core/earlierReleases.ts"
 import { groupPhase } from "../../state/core/groupPhase.ts"
 import type { GroupSnapshot } from "../../state/core/groupStatus.ts"
 import { awaitedBy } from "../../state/core/tombstones.ts"
 import { withSuspension } from "../../tenants/core/limits.ts"
 import { correctSpec } from "./correctSpec.ts"
+import { settleEarlierRecovery } from "./earlierRecoveries.ts"
 
 /** Returns the same entry if nothing has changed. */
 export const followEntry = (entry: RegistryEntry, { cluster, status }: GroupSnapshot): RegistryEntry => {

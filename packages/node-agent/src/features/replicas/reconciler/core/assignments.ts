@@ -105,7 +105,7 @@ const isEstablished = (identity: GroupIdentity, group: CoordinatedGroup, cluster
   const holders = group.records.filter((record) => record.identity?.id === identity.id)
   if (beganWithRecovery(identity) || holders.some(({ joined }) => joined?.id === identity.id)) return true
   const names = holders.flatMap((record) => (record.identity?.token === identity.token ? record.name : []))
-  // A member that is not ours stores nothing, and neither does an agent of an earlier release.
+  // A member that is not ours stores nothing, and neither does an agent without keys.
   const couldStore = (voter: string) => {
     const id = nodeOfReplica(voter, nodes)
     return id !== undefined && (nodes.get(id)?.keepsRecords === true || !responds(nodes.get(id)))

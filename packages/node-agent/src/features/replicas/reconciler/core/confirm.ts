@@ -17,7 +17,6 @@ import { describeReason } from "../../model/core/lifecycle/Reason.ts"
 import { isWithdrawn, type ReportedReplica, votersKnownTo } from "../../model/core/lifecycle/ReplicaState.ts"
 import type { GroupIdentity } from "../../model/records.ts"
 import { type ClusterState, mayExist, nodeOfMember, responds } from "../../state/core/ClusterState.ts"
-import { isUnrecordedRival, unreadAddresses } from "../../state/core/earlierReleases.ts"
 import type { CoordinatedGroup } from "../../state/core/groupStatus.ts"
 
 /** What counts here of a reading that a majority has confirmed. */
@@ -61,6 +60,10 @@ export const confirm = (
   return nextIdentity(identity, { ...confirmed, members }, (name) => mayExist(group.group, name, cluster))
 }
 
+/** A reading may lack a member's address. The hosts list those of their members, and the chain knows the others. */
+const unreadAddresses = (member: string, { identity, replicas }: CoordinatedGroup) =>
+  replicas.find(({ name }) => name === member)?.peerAddress ?? identity?.addresses ?? []
+
 const addressesIn = ({ members }: Reading, group: CoordinatedGroup): ReadonlyArray<string> => [
   ...new Set(members.flatMap(({ name, peerAddress }) => peerAddress ?? unreadAddresses(name, group)))
 ]
@@ -76,7 +79,10 @@ export const keepingRivals = (identity: GroupIdentity, { conflicts, replicas }: 
   // The group's next elections will reach that term. A view that still lists the replica may merely be old.
   const hasLaterTerm = ({ name, record }: ReportedReplica) =>
     views.length > 0 && views.every(({ term, voters }) => term < (record?.term ?? 0) && !voters.includes(name))
-  const rivals = replicas.filter((replica) => isUnrecordedRival(replica, conflicts) || hasLaterTerm(replica))
+  // Without a record, the conflict would end when the replica stops.
+  const isUnrecordedRival = ({ follows, name, record }: ReportedReplica) =>
+    record === undefined && conflicts.has(name) && follows !== undefined
+  const rivals = replicas.filter((replica) => isUnrecordedRival(replica) || hasLaterTerm(replica))
   return withoutRemovalOf(
     identity,
     rivals.map(({ name }) => name)

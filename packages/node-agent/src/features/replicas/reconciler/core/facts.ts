@@ -6,8 +6,7 @@ import { isKept, reasonOf, votersKnownTo } from "../../model/core/lifecycle/Repl
 import type { StepRequest } from "../../model/nodeCalls.ts"
 import { sizeOf } from "../../scheduler/core/diskRoom.ts"
 import type { Task } from "../../scheduler/core/selectTasks.ts"
-import { type ClusterState, groupThatLists, responds } from "../../state/core/ClusterState.ts"
-import { findsDamage } from "../../state/core/earlierReleases.ts"
+import { type ClusterState, findsDamage, groupThatLists, responds } from "../../state/core/ClusterState.ts"
 import type { CoordinatedGroup, GroupSnapshot } from "../../state/core/groupStatus.ts"
 import { excessOf } from "../../state/core/hostFaults.ts"
 
@@ -40,7 +39,7 @@ export const factsOf = (task: Task, status: CoordinatedGroup, cluster: ClusterSt
   }
 }
 
-/** The step never sees a replica that must keep its data, so that not even an agent of an earlier release can touch it. */
+/** The step never sees a replica that must keep its data, so it cannot touch that replica. */
 const replicasFor = (status: CoordinatedGroup, cluster: ClusterState): GroupFacts["replicas"] => {
   const { identity, intents, states, replicas } = status
   return replicas.flatMap((reported) => {

@@ -29,7 +29,7 @@ interface StepEvidence {
   }
   /** The replicas' states after the reading. */
   readonly states?: ReadonlyMap<string, CoordinatedState>
-  /** False if an agent of an earlier release has chosen the step. */
+  /** False if the agent that has chosen the step does not look for damage. */
   readonly findsDamage?: boolean
 }
 
@@ -117,7 +117,7 @@ const removalUnproven: Guard = (step, { states }) => {
 
 const damageUnchecked: Guard = (step, { findsDamage }) =>
   findsDamage === false && step._tag === "Host" && step.order._tag === "Destroy"
-    ? blocked(`${step.order.name} is kept until the agent of a voter is upgraded, and can look for damage`)
+    ? blocked(`${step.order.name} is kept until the agent of a voter can look for damage, which needs keys`)
     : undefined
 
 const isAsCurrent = (before: MembersReading, after: MembersReading): boolean =>

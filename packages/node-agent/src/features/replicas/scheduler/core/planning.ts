@@ -168,7 +168,7 @@ export const replicaPlan = (plan: ExplainedPlan, input: SnapshotInput, cluster: 
 
 const causes: Readonly<Record<string, ReplicaMoveCause>> = { draining: "draining", domain: "zone" }
 
-/** Earlier releases know no cause for a full disk, and must be able to read the move. */
+/** The stored causes have none for a full disk, so such a move counts as `balance`. */
 const whyMoved = (from: string, cause: string): Pick<PlannedMove, "cause" | "from"> =>
   from === nodeAt(from) ? { from, cause: causes[cause] ?? "balance" } : { from: nodeAt(from), cause: "balance" }
 

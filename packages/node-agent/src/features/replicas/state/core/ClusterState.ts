@@ -39,13 +39,16 @@ export interface NodeStatus extends HostState, NodeFacts {
   readonly isWrittenOff: boolean
   /** The list of agents no longer has it. Always false with SWIM. */
   readonly isTakenOut?: boolean | undefined
-  /** Its agent stores identities and looks for damage. Those of earlier releases do neither. */
+  /** Its agent stores identities and looks for damage. An agent without keys does neither. */
   readonly keepsRecords?: boolean | undefined
   /** The names under which it still has a replica of a deleted group. `groupReports` leaves those replicas out. */
   readonly deleting?: ReadonlySet<string> | undefined
   /** By group. Empty for a dead node. */
   readonly groupReports: ReadonlyMap<string, GroupReport>
 }
+
+/** Whether its agent looks for damage. A step of any other agent deletes no data. */
+export const findsDamage = (node: NodeStatus | undefined): boolean => node?.keepsRecords === true
 
 /** What the coordinator knows of the attempt to start a group's first replica. */
 export interface Bootstrap {

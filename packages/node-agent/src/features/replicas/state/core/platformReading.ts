@@ -179,7 +179,7 @@ const unseenGroups = (blind: ReadonlyArray<string>, members: ReadonlyArray<Engin
 
 const unreadGroup = ({ group, holders }: ReportedGroup): Unchecked => ({
   what: `group ${group}, which no agent can read`,
-  needs: "a replica that responds, beside an agent of this release",
+  needs: "a replica that responds, beside an agent",
   isOfFailOver: true,
   blocks: { stop: holders.map(({ name }) => name).toSorted() }
 })

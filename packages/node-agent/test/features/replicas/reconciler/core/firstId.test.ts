@@ -19,7 +19,7 @@ const nodeOf = (id, state) => {
   const replicas = [{ group: "t1", name: id, isRunning: true, view }]
   const records = state === "stored" ? [{ group: "t1", name: id, identity }] : []
   const groupReports = groupReportsOf(id, { replicas, records, intents: [], retired: [], admitted: [] })
-  return { id, state: "up", keepsRecords: state !== "earlier", groupReports }
+  return { id, state: "up", keepsRecords: state !== "keyless", groupReports }
 }
 
 const snapshotOf = (...states) => {
@@ -63,8 +63,8 @@ it("an earlier coordinator's id is not renewed while a majority may have stored 
   assert.strictEqual(renewingInherited(identity, status, { ...cluster, token: 3 }), identity)
 })
 
-it("agents of an earlier release do not keep the others from joining", () => {
-  assert.deepStrictEqual(joiners("stored", "earlier", "earlier"), ["n1"])
+it("agents that keep no records do not keep the others from joining", () => {
+  assert.deepStrictEqual(joiners("stored", "keyless", "keyless"), ["n1"])
 })
 
 it("a group gets no id while the agents of a majority of its voters may know one", () => {

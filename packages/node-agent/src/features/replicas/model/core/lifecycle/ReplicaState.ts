@@ -74,7 +74,7 @@ type Observed = NodeReport["replicas"][number]
 /** A replica with all that its node reports about it. */
 export interface ReportedReplica extends Observed, Pick<HostedReplica, "follows" | "node"> {
   readonly localState: LocalState
-  /** Absent if the node has lost its records, or runs an earlier release. */
+  /** Absent if the node has lost its records, or keeps none. */
   readonly record?: MembershipRecord | undefined
 }
 

@@ -1,4 +1,4 @@
-/** An agent of an earlier release keeps no records, and its readings have no addresses. */
+/** Agents without keys keep no records, and a reading may lack addresses. */
 import { assert, it } from "vitest"
 
 import { confirm, keepingRivals } from "../../../../../src/features/replicas/reconciler/core/confirm.ts"
