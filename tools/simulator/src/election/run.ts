@@ -48,8 +48,8 @@ export interface ElectionRun {
   /** The list of voters that a node of the leased strategy has after so many starts; default all members, always. */
   readonly voters?: (id: string, starts: number) => ReadonlyArray<string>
   /**
-   * Whether a process of the leased strategy cannot be told from another with its id, as in the first release. Default
-   * false.
+   * Whether a process of the leased strategy cannot be told from another with its id. That exposes faults which run ids
+   * would hide. Default false.
    */
   readonly nameless?: boolean
 }

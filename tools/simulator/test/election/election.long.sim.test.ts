@@ -193,7 +193,7 @@ describe("the simulator notices a broken rule", () => {
     assert.isDefined(failureOf(runElection({ ...run, scenario: forgetting(scenario) })))
   })
 
-  it("processes without names, as in the release before: a clone leads too", () => {
+  it("no run ids: a clone leads too", () => {
     const scenario = named("a cloned for 60 s")
     const { dualMasterMillis } = runElection({ ...chaos, scenario, seed: 1, nameless: true })
     assert.isAbove(dualMasterMillis, 50_000)

@@ -6,7 +6,6 @@
  */
 import { generationMax } from "../table/memberKey.ts"
 import { wireLimits } from "./limits.ts"
-import { readUtf8 } from "./utf8.ts"
 
 /**
  * Why bytes were refused. `truncated`: they end too early; `unknown`: a type, kind or code that this version does not
@@ -196,16 +195,22 @@ export const readOptionalId = (reader: Reader): string => readAscii(reader, 0, w
 /** A name of at most 64 characters, such as the key of a label; its form is for the caller to check. */
 export const readName = (reader: Reader): string => readAscii(reader, 1, 64)
 
+const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true })
+
 /** UTF-8 after its length in bytes, with at most so many UTF-16 code units. */
 export const readText = (reader: Reader, charactersMax: number): string => {
   const start = reader.offset
   const length = readVarint(reader, 3 * charactersMax, `at most ${3 * charactersMax} bytes of text`)
   const from = take(reader, length, "as many bytes of text as announced")
   if (from === undefined) return ""
-  const text = readUtf8(reader.bytes, from, from + length)
-  if (text === undefined) fail(reader, "text", "well-formed UTF-8", from)
-  else if (text.length > charactersMax) fail(reader, "bounds", `at most ${charactersMax} characters`, start)
-  return text ?? ""
+  try {
+    const text = decoder.decode(reader.bytes.subarray(from, from + length))
+    if (text.length > charactersMax) fail(reader, "bounds", `at most ${charactersMax} characters`, start)
+    return text
+  } catch {
+    fail(reader, "text", "well-formed UTF-8", from)
+    return ""
+  }
 }
 
 /** Bytes after their length, copied. */

@@ -4,7 +4,6 @@
  * Bytes beyond the end of the buffer are dropped but counted, so writing into an empty buffer measures: the size of a
  * value is by construction the number of bytes that it takes.
  */
-import { writeUtf8 } from "./utf8.ts"
 
 /** A buffer and where the next byte goes. */
 export interface Writer {
@@ -68,10 +67,14 @@ export const writeAscii = (writer: Writer, text: string): void => {
   for (let index = 0; index < text.length; index += 1) writeU8(writer, text.charCodeAt(index))
 }
 
-/** UTF-8 after its length in bytes. */
+const encoder = new TextEncoder()
+/** Reused, because `encode` takes five to ten times as long to allocate its result. */
+let scratch = nowhere
+
+/** UTF-8 after its length in bytes. A lone surrogate becomes U+FFFD. */
 export const writeText = (writer: Writer, text: string): void => {
-  writeVarint(writer, writeUtf8(nowhere, 0, text))
-  writer.offset = writeUtf8(writer.bytes, writer.offset, text)
+  if (scratch.length < 3 * text.length) scratch = new Uint8Array(3 * text.length)
+  writeBytes(writer, scratch.subarray(0, encoder.encodeInto(text, scratch).written))
 }
 
 /** Bytes after their length. */
