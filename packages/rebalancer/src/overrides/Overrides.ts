@@ -166,7 +166,7 @@ export const applyBatch = (
       )
 
 /** The same without a pause that is over. */
-export const endPause = (decided: Decided): Effect.Effect<Decided> =>
+const endPause = (decided: Decided): Effect.Effect<Decided> =>
   Effect.map(Clock.currentTimeMillis, (now) =>
     decided.paused !== null && decided.paused.untilMillis <= now ? { ...decided, paused: null } : decided
   )

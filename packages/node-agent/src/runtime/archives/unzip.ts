@@ -1,7 +1,10 @@
 /** Reads the only file of a zip archive, such as a compressed snapshot of k3s. */
+import { createReadStream } from "node:fs"
+import { stat } from "node:fs/promises"
+import { buffer } from "node:stream/consumers"
 import { crc32 } from "node:zlib"
 
-import { type Entry, openPromise } from "yauzl"
+import { type Entry, fromRandomAccessReaderPromise, RandomAccessReader } from "yauzl"
 
 /** The archive is intact, but is not one that we read. */
 export class UnsupportedArchive extends Error {
@@ -10,10 +13,34 @@ export class UnsupportedArchive extends Error {
   }
 }
 
+class FileReader extends RandomAccessReader {
+  readonly #file: string
+
+  constructor(file: string) {
+    super()
+    this.#file = file
+  }
+
+  override _readStreamForRange(start: number, end: number) {
+    return createReadStream(this.#file, { start, end: end - 1 })
+  }
+}
+
+/** Where the last record and its comment end. yauzl refuses further bytes, such as the padding to a whole block. */
+const unpaddedSize = async (file: string): Promise<number> => {
+  const start = Math.max(0, (await stat(file)).size - 2 ** 17)
+  const tail = await buffer(createReadStream(file, { start }))
+  const record = tail.lastIndexOf("504b0506", undefined, "hex")
+  return start + (record < 0 ? tail.length : record + 22 + tail.readUInt16LE(record + 20))
+}
+
 /** Fails if the archive is damaged. */
 export async function* unzip(file: string): AsyncIterable<Uint8Array> {
   // Names stay undecoded, because yauzl would refuse one such as `../backup.db`. We write no file under that name.
-  const zip = await openPromise(file, { autoClose: false, decodeStrings: false })
+  const zip = await fromRandomAccessReaderPromise(new FileReader(file), await unpaddedSize(file), {
+    autoClose: false,
+    decodeStrings: false
+  })
   try {
     const files: Array<Entry> = []
     for await (const entry of zip.eachEntry())

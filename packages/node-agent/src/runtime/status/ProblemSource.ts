@@ -44,7 +44,7 @@ export interface ProblemSource {
 }
 
 /** The given findings, and one more for each sentence that none of them stands for. Custom features send such sentences. */
-export const findingsIn = (
+const findingsIn = (
   source: string,
   {
     findings = [],

@@ -23,6 +23,7 @@ it.effect.each([
   ["gzip", gzipSync("backup"), /^backup$/],
   ["zip", deflated, /^backup$/],
   ["uncompressed zip", stored, /^backup$/],
+  ["padded zip", Buffer.concat([deflated, Buffer.alloc(512)]), /^backup$/],
   ["ZIP64", zip64, /^backup$/],
   ["short gzip", gzipSync("backup").subarray(0, -2), /gzip file is cut off/],
   ["short zip", deflated.subarray(0, -30), /zip file is cut off/],
