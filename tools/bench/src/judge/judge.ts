@@ -3,7 +3,8 @@ import type * as Rebalancer from "@coterie/rebalancer"
 
 import { checkReasons } from "./checkReasons.ts"
 import { checkSteps, type Demand } from "./checkSteps.ts"
-import { brokenRules, type Case, fullest, penaltyOf } from "./Cluster.ts"
+import { brokenRules, type Case, type Cluster, fullest, penaltyOf } from "./Cluster.ts"
+import { type Copied, copiedFor } from "./movedLoad.ts"
 import { solve } from "./solve.ts"
 
 export type Planner = Pick<typeof Rebalancer, "makeSnapshot" | "planShards">
@@ -16,6 +17,10 @@ export interface Verdict {
   /** The sentences of the manual that did not hold. */
   readonly findings: ReadonlyArray<string>
   readonly moves: number
+  /** What all plans together have copied. */
+  readonly copied: Copied
+  /** The cluster at rest. */
+  readonly end: Cluster
 }
 
 const plansMax = 100
@@ -26,8 +31,12 @@ const tolerance = 1.1
 export const judge = (planner: Planner, given: Case): Verdict => {
   const start = given.cluster
   const findings = new Set<string>()
-  const { cluster, moves } = planUntilRest(planner, given, (holds, otherwise) => holds || findings.add(otherwise))
-  const verdict = { findings: [...findings], moves }
+  const { cluster, copied, moves } = planUntilRest(
+    planner,
+    given,
+    (holds, otherwise) => holds || findings.add(otherwise)
+  )
+  const verdict = { findings: [...findings], moves, copied, end: cluster }
   const broken = brokenRules(cluster)
   const judged = start.shards.some(({ penalties, size }) => (penalties ?? size) !== undefined) ? "rules" : "balance"
   const ratio = fullest(cluster)
@@ -53,18 +62,22 @@ const planUntilRest = (
     penaltyOf: start.shards[0]?.penalties && (({ shard, to }) => penaltyOf(start, shard, to))
   }
   let cluster = start
-  let moves = 0
+  const made: Array<Rebalancer.PlannedShardMove> = []
+  const outcome = () => {
+    const copies = made.filter(({ kind }) => kind === "replica").map(({ shard }) => shard)
+    return { cluster, moves: made.length, copied: copiedFor(start, copies) }
+  }
   for (let round = 0; round < plansMax; round++) {
     const plan = planShards(makeSnapshot(cluster), settings)
     if (round === 0)
       demand(plan.id === planShards(makeSnapshot(cluster), settings).id, "two plans for one input differ")
     if (plan.moves.length + (plan.drops?.length ?? 0) === 0) {
       checkReasons(cluster, plan, demand)
-      return { cluster, moves }
+      return outcome()
     }
     cluster = checkSteps(cluster, plan, limits, demand)
-    moves += plan.moves.length
+    made.push(...plan.moves)
   }
   demand(false, "the plans do not come to an end")
-  return { cluster, moves }
+  return outcome()
 }

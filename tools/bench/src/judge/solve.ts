@@ -9,6 +9,7 @@ import loadHighs, { type Highs } from "highs"
 import {
   activeIn,
   at,
+  brokenRules,
   type Cluster,
   fairShare,
   faultsOf,
@@ -19,6 +20,7 @@ import {
   perDomainMax,
   pinOf,
   suits,
+  sum,
   wantedOf
 } from "./Cluster.ts"
 
@@ -30,17 +32,34 @@ const branchesMax = 300
 
 /** A placement in which no active node is above `ratioMax` fair shares, or why there is none. */
 export const solve = (cluster: Cluster, ratioMax = Infinity): Cluster | "impossible" | "undecided" => {
+  const { Status, placement } = minimize("0 x_0_n0", cluster, ratioMax)
+  if (Status === "Infeasible") return "impossible"
+  return Status === "Optimal" ? placement : "undecided"
+}
+
+/** Of those placements, the one with the least load on new nodes that the solver finds. Undefined if it finds none. */
+export const solveMovingLeast = (cluster: Cluster, ratioMax: number): Cluster | undefined => {
+  const terms = cluster.shards.flatMap(({ load, replicas }, shard) =>
+    cluster.nodes.map(({ id }) => `${replicas.includes(id) ? 0 : sum(load)} x_${shard}_${id}`)
+  )
+  const { placement } = minimize(terms.join(" + "), cluster, ratioMax)
+  const isFound = placement.shards.every(({ replicas }) => replicas.length > 0)
+  return isFound && brokenRules(placement).length === 0 ? placement : undefined
+}
+
+const minimize = (objective: string, cluster: Cluster, ratioMax: number) => {
   const { nodes, shards } = cluster
   const rows = [...shardRows(cluster), ...tenantRows(cluster), ...loadRows(cluster, ratioMax)]
   const names = new Set(rows.join(" ").match(/\b[xlu]_\w+/g))
-  const model = `Minimize\n 0 x_0_n0\nSubject To\n${rows.join("\n")}\nBinary\n${[...names].join("\n")}\nEnd`
+  const model = `Minimize\n ${objective}\nSubject To\n${rows.join("\n")}\nBinary\n${[...names].join("\n")}\nEnd`
   const solution = highs.solve(model, { mip_max_nodes: branchesMax })
-  if (solution.Status === "Infeasible") return "impossible"
-  if (solution.Status !== "Optimal") return "undecided"
+  const columns: Readonly<Record<string, { readonly Index: number; readonly Primal?: number }>> = solution.Columns
+  const isSet = (name: string) => (columns[name]?.Primal ?? 0) > 0.5
   const chosen = (kind: string, shard: number) =>
-    nodes.map(({ id }) => id).filter((id) => (solution.Columns[`${kind}_${shard}_${id}`]?.Primal ?? 0) > 0.5)
+    nodes.map(({ id }) => id).filter((id) => isSet(`${kind}_${shard}_${id}`))
   const replicasOf = (shard: number) => [...new Set([...chosen("l", shard), ...chosen("x", shard)])]
-  return { ...cluster, shards: shards.map((shard, index) => Object.assign({}, shard, { replicas: replicasOf(index) })) }
+  const placed = shards.map((shard, index) => Object.assign({}, shard, { replicas: replicasOf(index) }))
+  return { Status: solution.Status, placement: { ...cluster, shards: placed } }
 }
 
 const total = (kind: string, shards: ReadonlyArray<number>, nodes: ReadonlyArray<{ readonly id: string }>): string =>
