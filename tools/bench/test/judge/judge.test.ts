@@ -4,6 +4,7 @@ import * as planner from "@coterie/rebalancer"
 import { assert, describe, it } from "vitest"
 
 import { judge } from "../../src/judge/judge.ts"
+import { leastCopied } from "../../src/judge/movedLoad.ts"
 
 /** The planner, with each snapshot or plan changed. */
 const spoiled = ({ input = (snapshot) => snapshot, output = (plan) => plan }) => ({
@@ -51,12 +52,35 @@ describe("the planner", () => {
     }
   )
 
+  it("moves at most a quarter more load than the solver, in clusters that were chosen for being hard", () => {
+    const compared = all("solved")
+      .filter(({ cluster }) => cluster.dimensions.length === 1)
+      .flatMap((given) => {
+        const { copied, end, judged } = judge(planner, given)
+        return judged !== "balance" ? [] : { moved: copied.load, least: leastCopied(given.cluster, end).load }
+      })
+    const total = (side: string) => compared.reduce((sum, one) => sum + one[side], 0)
+    assert.isAtMost(total("moved"), 1.25 * total("least"))
+  })
+
   it("leaves no node hot that one step would cool", () => {
     assert.isEmpty(judge(planner, named("one step cools 1")).findings)
   })
 })
 
 describe("the judge", () => {
+  it("counts the load of every plan, and finds the least that gives the same fullest node", () => {
+    const nodes = ["a", "b"].map((id) => ({ id, condition: "active" }))
+    const loads = { a: [50, 30, 40], b: [20, 40] }
+    const shards = Object.entries(loads).flatMap(([id, own]) => own.map((load) => ({ replicas: [id], load: [load] })))
+    const cluster = { dimensions: ["cpu"], nodes, shards, pins: [], tenants: [] }
+    // Without the 30, it takes the 50 to go and the 20 to come back.
+    const wasteful = spoiled({ input: (snapshot) => ({ ...snapshot, resting: [1] }) })
+    const { copied, end } = judge(wasteful, { cluster, movesPerNode: 256 })
+    assert.deepStrictEqual(copied, { replicas: 2, load: 70 })
+    assert.deepStrictEqual(leastCopied(cluster, end), { replicas: 1, load: 30 })
+  })
+
   it("reports a planner that does not balance", () => {
     const { findings, miss } = judge(
       spoiled({ input: (snapshot) => ({ ...snapshot, without: ["balancing"] }) }),

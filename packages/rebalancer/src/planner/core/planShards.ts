@@ -3,13 +3,13 @@
  * search can stop when its effort runs out.
  *
  * The goals are, in this order: violate no constraint, keep every node within its limits, minimize the load of the
- * fullest node, and make few moves. A node is rated by its fullest kind of load; different kinds are never added up.
+ * fullest node, and copy little. A node is rated by its fullest kind of load; different kinds are never added up.
  *
  * 1. Drop surplus copies (`repair/dropSurplus.ts`). Moves in progress count as done.
  * 2. Repair (`repair/repair.ts`): empty dead and draining nodes, add missing copies, and obey pins, tenants, failure
  *    domains and limits.
  * 3. Balance, if a node is still out of balance beyond doubt (`balance/trigger.ts`). Equal copies are simply counted
- *    (`balance/evenCounts.ts`).
+ *    (`balance/evenCounts.ts`). In a small cluster, look for a way to copy less (`balance/moveLess.ts`).
  * 4. Redirect the repairs that would queue at one node (`repair/spreadRepairs.ts`).
  * 5. Turn the difference from the start into moves and waves (`schedule/`), and cut them to the allowed number.
  *
@@ -41,11 +41,12 @@ import { amountUnmet, findOverLimit } from "./model/unmet.ts"
 import { findUnsettled } from "./model/unsettled.ts"
 import { dropSurplus } from "./repair/dropSurplus.ts"
 import { withGatherings } from "./repair/gatherTenants.ts"
+import { isSmall } from "./repair/repack.ts"
 import { mayRepack, rehome, repair, repairTogether } from "./repair/repair.ts"
 import { spreadRepairs } from "./repair/spreadRepairs.ts"
 import { gatherRuns, mendedByRuns } from "./runs/gatherRuns.ts"
 import { growByRuns, newNodes } from "./runs/growByRuns.ts"
-import { draftPlan, type SearchOutcome } from "./schedule/draft.ts"
+import { draftPlan, economize, type SearchOutcome } from "./schedule/draft.ts"
 
 /** The settings of `planShards`. */
 export interface PlanShardsSettings extends Partial<PlannerSettings> {
@@ -107,14 +108,16 @@ export const planLayout = (prepared: Prepared, settings: PlannerSettings): Expla
   )
   const isUncertain = !isStuck && !outcome.wasHot && isHot(layout)
   const task = { snapshot, layout, before, settings, unsettled: findUnsettled(snapshot, before, drops) }
-  if (outcome.hasRuns !== true && outcome.sequence === undefined) spreadRepairs(task)
   const mayRedraft = !hasCounts && outcome.wasHot
+  const mayRearrange = mayRedraft && snapshot.prefersRuns !== true
+  if (mayRearrange && outcome.sequence === undefined && isSmall(layout)) economize(task, search, outcome)
+  if (outcome.hasRuns !== true && outcome.sequence === undefined) spreadRepairs(task)
   const decided = draftPlan(
     {
       ...task,
       imbalance: imbalanceIn(layout, settings, hasCounts),
       balanceSingly: (again) => (hasCounts ? evenCounts(again) : mayRedraft && balance(again, settings, true)),
-      fullestMin: mayRedraft && snapshot.prefersRuns !== true ? Math.max(...bounds.fullest) : Infinity,
+      fullestMin: mayRearrange ? Math.max(...bounds.fullest) : Infinity,
       search
     },
     outcome

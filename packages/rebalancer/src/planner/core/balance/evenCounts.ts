@@ -6,6 +6,7 @@
 import { copiesAt, fullness, fullnessWith, type Layout, place } from "../model/layout.ts"
 import { mayBalance } from "../model/rules.ts"
 import type { Search } from "../model/search.ts"
+import { scatterByRow, shuffledNodes } from "./ties.ts"
 
 /** Two nodes with equal counts are equally full, whatever the last bit of a division says. */
 const rounding = 1e-9
@@ -19,22 +20,28 @@ export const isCounted = ({ dimensions, follow, lead, rules }: Layout): boolean 
 /** Moves copies until no move leaves its target less full than its source was. */
 export const evenCounts = (search: Search): void => {
   const { layout } = search
-  const nodes = [...layout.open.keys()].filter((node) => layout.open[node] === 1)
+  const nodes = shuffledNodes(search)
+  const scatter = scatterByRow(layout)
   const filled = new Uint8Array(layout.nodes)
   while (search.effort > 0) {
     // The list stays nearly sorted, so this takes about one pass.
-    nodes.sort((a, b) => fullness(layout, b) - fullness(layout, a) || a - b)
+    nodes.sort((a, b) => fullness(layout, b) - fullness(layout, a))
     search.effort -= 4 * nodes.length * layout.dimensions
     const taker = nodes.findLast((node) => filled[node] === 0)
     if (taker === undefined) return
-    const row = findCopyFor(search, taker, nodes)
+    const row = findCopyFor(search, taker, nodes, scatter)
     if (row < 0) filled[taker] = 1
     else place(layout, row, taker)
   }
 }
 
 /** The cheapest copy of the fullest node that has one for the taker; -1 if no move would help. */
-const findCopyFor = (search: Search, taker: number, fullestFirst: ReadonlyArray<number>): number => {
+const findCopyFor = (
+  search: Search,
+  taker: number,
+  fullestFirst: ReadonlyArray<number>,
+  scatter: Float32Array
+): number => {
   const { layout } = search
   const after = fullnessWith(layout, taker, 0, 1)
   for (const giver of fullestFirst) {
@@ -43,7 +50,7 @@ const findCopyFor = (search: Search, taker: number, fullestFirst: ReadonlyArray<
     let least = Infinity
     for (const row of copiesAt(layout, giver)) {
       search.effort -= layout.copies
-      const cost = costOfMoving(layout, row)
+      const cost = costOfMoving(layout, row) / scatter[row]!
       if (cost >= least || !mayBalance(layout, row, taker)) continue
       least = cost
       best = row

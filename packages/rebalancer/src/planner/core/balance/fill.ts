@@ -3,30 +3,33 @@ import { copiesAt, firstLoadOf, fullness, fullnessWith, type Layout, loadsOf, pl
 import { mayBalance } from "../model/rules.ts"
 import type { Search } from "../model/search.ts"
 import { isWorthCopying } from "./copyCost.ts"
+import { scatterByRow, shuffledNodes } from "./ties.ts"
 
 /** Fills each node that is below `from` until it reaches `upTo`, or nobody has a shard that would be better off there. */
 export const fillEmpty = (search: Search, from: number, upTo: number): void => {
   const { layout } = search
+  const donors = shuffledNodes(search)
+  let scatter: Float32Array | undefined
   for (let node = 0; node < layout.nodes; node++) {
     if (layout.open[node] === 0 || fullness(layout, node) >= from) continue
     const drained = new Uint8Array(layout.nodes)
     drained[node] = 1
     while (fullness(layout, node) < upTo && search.effort > 0) {
-      const donor = fullestDonor(search, drained)
+      const donor = fullestDonor(search, donors, drained)
       if (donor < 0 || fullness(layout, donor) <= fullness(layout, node)) break
-      const row = bestGift(search, donor, node)
+      const row = bestGift(search, donor, node, (scatter ??= scatterByRow(layout)))
       if (row < 0) drained[donor] = 1
       else place(layout, row, node)
     }
   }
 }
 
-const fullestDonor = (search: Search, drained: Uint8Array): number => {
+const fullestDonor = (search: Search, donors: ReadonlyArray<number>, drained: Uint8Array): number => {
   const { layout } = search
   let fullest = -1
   let most = 0
-  for (let node = 0; node < layout.nodes; node++) {
-    const ratio = layout.open[node] === 1 && drained[node] === 0 ? fullness(layout, node) : 0
+  for (const node of donors) {
+    const ratio = drained[node] === 0 ? fullness(layout, node) : 0
     if (ratio <= most) continue
     most = ratio
     fullest = node
@@ -35,15 +38,15 @@ const fullestDonor = (search: Search, drained: Uint8Array): number => {
   return fullest
 }
 
-/** The largest copy with which the new node does not become fuller than the donor is without it; -1 for none. */
-const bestGift = (search: Search, donor: number, node: number): number => {
+/** A large copy with which the new node does not become fuller than the donor is without it; -1 for none. */
+const bestGift = (search: Search, donor: number, node: number, scatter: Float32Array): number => {
   const { layout } = search
   const rows = copiesAt(layout, donor)
   search.effort -= rows.length * layout.dimensions
   let best = -1
   let largest = 0
   for (const row of rows) {
-    const size = sizeAt(layout, row, node)
+    const size = sizeAt(layout, row, node) * scatter[row]!
     if (size <= largest || layout.rules.resting[Math.floor(row / layout.copies)] === 1) continue
     const isFair = fullnessWith(layout, node, row, 1) <= Math.max(fullnessWith(layout, donor, row, -1), search.goal)
     if (

@@ -145,9 +145,12 @@ const sample = (search: Search, rows: Int32Array, most = copiesMax): Int32Array 
   rows.length <= most ? rows : Int32Array.from({ length: most }, () => rows[randomBelow(search, rows.length)]!)
 
 const tryMoves = (search: Search, own: Int32Array, partner: number, found: Step): Step => {
-  const { layout } = search
+  const { goal, layout } = search
   let best = found
-  for (const row of own) {
+  // Any move that reaches the goal will do. The best one would come from the same topic on every node.
+  const first = randomBelow(search, own.length)
+  for (let turn = 0; turn < own.length && (best === found || best.peak > goal); turn++) {
+    const row = own[(first + turn) % own.length]!
     const peak = Math.max(fullnessWith(layout, layout.home[row]!, row, -1), fullnessWith(layout, partner, row, 1))
     if (peak < best.peak && mayBalance(layout, row, partner) && isWorthCopying(layout, row, partner))
       best = { row, to: partner, back: -1, peak }

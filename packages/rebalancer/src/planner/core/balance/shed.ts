@@ -9,6 +9,7 @@ import { makeReadAhead, type ReadAhead } from "../model/readAhead.ts"
 import { mayBalance } from "../model/rules.ts"
 import { bestHome, findRoomy, type Search } from "../model/search.ts"
 import { isWorthCopying } from "./copyCost.ts"
+import { makeScatter } from "./ties.ts"
 
 /** Most rounds; each starts from what the last one left. */
 const roundsMax = 12
@@ -84,6 +85,7 @@ const copiesByService = (search: Search, nodes: ReadonlyArray<number>): Readonly
     }
   }
   const rows = new Uint32Array(count)
+  const scatter = makeScatter(layout)
   const service = new Float64Array(count)
   for (let row = 0; row < home.length; row++) {
     const node = home[row]!
@@ -95,7 +97,7 @@ const copiesByService = (search: Search, nodes: ReadonlyArray<number>): Readonly
     for (let d = 0; d < dimensions; d++) sum += weights[node * dimensions + d]! * loads[from + d]!
     const index = next[node]!++
     rows[index] = row
-    service[index] = cost === undefined ? sum : sum / cost[shard]!
+    service[index] = (cost === undefined ? sum : sum / cost[shard]!) * scatter(node)
   }
   search.effort -= home.length + count * dimensions
   return nodes.map((node, index) => ({
@@ -136,7 +138,8 @@ const releaseSurplus = (
       if (excess[d]! > 0) wasted += ratio - useful
       if (ratio > size) size = ratio
     }
-    if (served === 0 || (served <= wasted && size > crumb)) continue
+    // A copy that mostly carries another kind of load may fit nowhere, and would come back in every round.
+    if (served === 0 || (size > crumb && (served <= wasted || served < size / 8))) continue
     // A shard that fills the largest node alone is no better off anywhere: its company leaves instead.
     if (sizeOnLargestNode(layout, row) > goal) continue
     if (!takesTurn(layout, row, released)) continue

@@ -62,6 +62,8 @@ export interface Rules {
   readonly leavesOrphans?: boolean
   /** Whether copies move only to empty a node. */
   readonly onlyEmpties?: boolean
+  /** Whether neighbouring shards should move together. */
+  readonly prefersRuns?: boolean
   /** Node that a pinned shard's leading copy belongs on, by shard. */
   readonly pins: ReadonlyMap<number, number>
   /** By shard: 1 where only a repair may move it, since it is pinned, moving already, or moved too recently. */

@@ -22,6 +22,7 @@ export const makeRules = (snapshot: ClusterSnapshot, penalty?: Rules["penalty"])
     wanted: reachableCounts(snapshot),
     leavesOrphans: snapshot.without?.includes("adds") === true,
     onlyEmpties: snapshot.without?.includes("balancing") === true,
+    prefersRuns: snapshot.prefersRuns === true,
     pins: new Map(pins.map(({ node, shard }) => [shard, indexes.get(node) ?? -1])),
     resting: restingShards(shards.count, [
       ...resting,

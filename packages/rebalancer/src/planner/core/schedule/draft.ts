@@ -2,6 +2,7 @@
  * Turns the result of a search into the moves that one plan can make. If those achieve nothing, it looks for smaller
  * steps that do.
  */
+import { moveLess } from "../balance/moveLess.ts"
 import { type Imbalance, rounding } from "../balance/progress.ts"
 import { relieveTogether, sequenceGains } from "../balance/relieve.ts"
 import { copyOfLayout, fullestIn, type Layout, restore, standingOf, startFromHere, takeStep } from "../model/layout.ts"
@@ -108,6 +109,21 @@ export const draftOf = (
   return { causeOf, scheduled }
 }
 
+/** The same for a plan that may hold any number of moves. */
+const uncutDraftOf = (task: Drafted, outcome: SearchOutcome): Draft =>
+  draftOf({ ...task, settings: { ...task.settings, maxMoves: Infinity } }, outcome)
+
+/** Lets `moveLess` change the layout. It sees only where the copies end, so its result counts if moves can lead there. */
+export const economize = (task: Drafted, search: Search, outcome: SearchOutcome): void => {
+  const { layout } = task
+  const countImpossible = (placed: Layout): number => {
+    const { moves, order } = uncutDraftOf({ ...task, layout: placed }, outcome).scheduled
+    return moves.count - order.length
+  }
+  const found = copyOfLayout(layout)
+  if (moveLess(search, task.settings) && countImpossible(layout) > countImpossible(found)) restore(layout, found)
+}
+
 /** Returns why a shard moves off a node. */
 const causesIn =
   ({ before: { dimensions, load, rules }, snapshot }: Drafted, mended: Mended) =>
@@ -195,9 +211,8 @@ const sequenceMax = 10
 /** Drafts that hold a repair or its first moves: each kind of repair by itself, and then all kinds in one sequence. */
 function* repairDrafts(task: Task): Generator<Draft, undefined> {
   const { before, layout, settings, snapshot } = task
-  const uncut = { ...task, settings: { ...settings, maxMoves: Infinity } }
   const startsRepair = (draft: Draft, outcome: SearchOutcome): boolean =>
-    hasRepair(task, draft) || (draft.scheduled.order.length > 0 && hasRepair(task, draftOf(uncut, outcome)))
+    hasRepair(task, draft) || (draft.scheduled.order.length > 0 && hasRepair(task, uncutDraftOf(task, outcome)))
   for (const kind of repairs) {
     // A chain may redirect a repair that was possible by itself, and make it wait for moves that wait for it.
     for (const isWithoutChains of [snapshot.prefersRuns, true]) {

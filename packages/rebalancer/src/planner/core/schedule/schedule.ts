@@ -2,6 +2,7 @@
  * Orders the moves. Repairs come first, and then whatever relieves the node that is fullest at that moment, so that a
  * truncated plan is still a good one. The moves of one wave may run concurrently.
  */
+import { makeScatter } from "../balance/ties.ts"
 import { fullness, type Layout, type Loads } from "../model/layout.ts"
 import { largestFirst } from "../model/ranking.ts"
 import type { Unsettled } from "../model/unsettled.ts"
@@ -167,7 +168,7 @@ const sortByWave = (wave: Int32Array): Uint32Array => {
 
 /**
  * Repairs, with their handovers first. Then moves by how full their source still is when their turn comes; each source
- * gives its largest first.
+ * gives large ones first.
  */
 const inOrder = (
   progress: Loads,
@@ -178,7 +179,10 @@ const inOrder = (
   const sizes = new Float64Array(firsts.length)
   for (let rank = 0; rank < firsts.length; rank++) sizes[rank] = reliefBy(progress, moves, firsts[rank]!)
   const urgencies = new Float64Array(firsts.length)
-  for (const rank of hasRuns === true ? firsts.keys() : largestFirst(sizes)) {
+  // A plan that is cut short must not hold only the first topics, or only those that are slightly larger.
+  const scatter = before && makeScatter(before)
+  const scattered = scatter ? sizes.map((size, rank) => size * scatter(Math.max(0, moves.from[firsts[rank]!]!))) : sizes
+  for (const rank of hasRuns === true ? firsts.keys() : largestFirst(scattered)) {
     const first = firsts[rank]!
     urgencies[rank] = fullnessAt(progress, moves.from[first]!)
     takeOff(progress, moves, first)

@@ -1,0 +1,40 @@
+import { assert, describe, it } from "@effect/vitest"
+
+import { makeSnapshot, planShards } from "../../../src/index.ts"
+import { followPlans } from "../../support/followPlans.ts"
+
+/** Topics in round-robin placement on all brokers but the last. */
+const joined = ({ brokers, copies, partitions, topics }, fieldsOf) => ({
+  dimensions: ["bytes"],
+  nodes: Array.from({ length: brokers + 1 }, (_, index) => ({ id: `b${index}` })),
+  shards: Array.from({ length: topics * partitions }, (_, index) => ({
+    replicas: Array.from({ length: copies }, (_, copy) => `b${(index + copy) % brokers}`),
+    ...fieldsOf(Math.floor(index / partitions) / topics, copies)
+  }))
+})
+
+describe.each([
+  { brokers: 6, topics: 10, partitions: 12, copies: 2 },
+  { brokers: 9, topics: 10, partitions: 36, copies: 1 },
+  { brokers: 12, topics: 30, partitions: 48, copies: 3 }
+])("a broker that joins $brokers others", (size) => {
+  it.each([
+    ["are counted", (_, wanted) => ({ load: [10], wanted })],
+    ["weigh the same", () => ({ load: [10] })],
+    ["weigh nearly the same", (part) => ({ load: [10 + part] })]
+  ])("gets a part of the topics' partitions, and no whole topics, if they %s", (_, fieldsOf) => {
+    const { brokers, copies, partitions } = size
+    const { cluster } = followPlans(joined(size, fieldsOf), { maxMoves: Math.ceil(partitions * size.topics * 0.1) })
+    const taken = [...cluster.shards.keys()].filter((shard) => cluster.shards[shard].replicas.includes(`b${brokers}`))
+    const counts = [...Map.groupBy(taken, (shard) => Math.floor(shard / partitions)).values()].map((own) => own.length)
+    assert.isNotEmpty(counts)
+    assert.isAtMost(Math.max(...counts), (2.5 * partitions * copies) / (brokers + 1))
+  })
+})
+
+it("the seed chooses among equally full givers", () => {
+  const size = { brokers: 6, topics: 1, partitions: 12, copies: 1 }
+  const snapshot = makeSnapshot(joined(size, (_, wanted) => ({ load: [10], wanted })))
+  const givers = Array.from({ length: 20 }, (_, seed) => planShards(snapshot, { seed }).moves[0].from)
+  assert.isAbove(new Set(givers).size, 3)
+})
