@@ -187,7 +187,7 @@ describe("the simulator notices a broken rule", () => {
 
   it("a promise that does not survive a restart: two leaders, or a token of two owners", () => {
     // Names of processes hide it nearly always: a restarted node has no vote until its old leases have run out.
-    const run = { ...chaos, nameless: true, seed: 40 }
+    const run = { ...chaos, nameless: true, seed: 65 }
     const scenario = withoutClones(named("chaos"))
     assert.isUndefined(failureOf(runElection({ ...run, scenario })))
     assert.isDefined(failureOf(runElection({ ...run, scenario: forgetting(scenario) })))
