@@ -17,13 +17,17 @@ const Tenant = Schema.Struct({
   requires: Schema.optionalKey(Strings),
   forbids: Schema.optionalKey(Strings),
   perNodeMax: Schema.optionalKey(Schema.Finite),
-  nodesMax: Schema.optionalKey(Schema.Finite)
+  nodesMax: Schema.optionalKey(Schema.Finite),
+  spread: Schema.optionalKey(Schema.Boolean)
 })
 
 const ReplayText = Schema.fromJsonString(
   Schema.Struct({
-    /** Version of the format. 2 has wanted numbers of copies, without which a reader would make another plan. */
-    coterieSnapshot: Schema.Literals([1, 2]),
+    /**
+     * Version of the format. 2 has wanted numbers of copies, and 3 a tenant with `spread`: a reader that ignored them
+     * would make another plan.
+     */
+    coterieSnapshot: Schema.Literals([1, 2, 3]),
     dimensions: Strings,
     nodes: Schema.Array(
       Schema.Struct({
@@ -69,7 +73,8 @@ const ReplayText = Schema.fromJsonString(
 /** Writes a snapshot as one line of JSON, which takes about 25 bytes for each shard and dimension. */
 export const writeReplay = ({ shards, ...snapshot }: ClusterSnapshot): string =>
   JSON.stringify({
-    coterieSnapshot: shards.wanted === undefined ? 1 : 2,
+    coterieSnapshot:
+      snapshot.tenants?.some(({ spread }) => spread === true) === true ? 3 : shards.wanted === undefined ? 1 : 2,
     ...snapshot,
     shards: {
       ...shards,

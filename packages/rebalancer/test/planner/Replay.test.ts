@@ -37,6 +37,17 @@ describe("a replay file", () => {
     })
   )
 
+  it.effect("has version 3 only if a tenant asks to be spread", () =>
+    Effect.gen(function* () {
+      const spread = { ...snapshot, tenants: [{ shards: [1, 2], spread: true }] }
+      assert.deepStrictEqual(yield* readReplay(writeReplay(spread)), spread)
+      assert.deepStrictEqual(
+        [snapshot, spread].map((one) => JSON.parse(writeReplay(one)).coterieSnapshot),
+        [1, 3]
+      )
+    })
+  )
+
   it.effect.each([
     ["{", "JSON"],
     [writeReplay(snapshot).replace('"count":30', '"count":31'), "31 shards"],

@@ -36,7 +36,8 @@ const anyTenant = fc.record({
   requires: seldom(fc.constant(["ssd"])),
   forbids: seldom(fc.constant(["ssd"])),
   perNodeMax: maybe(upTo(3, 1)),
-  spareNodes: seldom(upTo(2))
+  spareNodes: seldom(upTo(2)),
+  spread: fc.boolean()
 })
 
 /** Each field is left out of about half of the clusters, since one constraint often hides the faults of another. */
@@ -93,6 +94,7 @@ const toInput = ({ depth, kind, nodes, shards, tenants, uses, width }) => {
     ...(uses.includes("tenants") && {
       tenants: tenants.map(({ spareNodes, ...needs }, index) => ({
         ...needs,
+        spread: needs.spread && spareNodes === undefined,
         nodesMax: spareNodes === undefined ? undefined : copiesOf(index) + spareNodes,
         shards: [...shards.keys()].filter((shard) => shards[shard].tenant === index)
       }))

@@ -104,6 +104,22 @@ export const tenantExcess = (
   return Math.max(0, counts.length - nodesMax) + sum(counts.map((count) => Math.max(0, count - perNodeMax)))
 }
 
+/** The most replicas of the shard's tenant that balancing may leave on the node. */
+export const spreadMax = (cluster: Cluster, shard: number, node: SnapshotNode): number => {
+  const tenant = tenantOf(cluster, shard)
+  const usable = activeIn(cluster).filter((one) => suits(cluster, shard, one))
+  if (tenant?.spread !== true || !usable.includes(node)) return Infinity
+  const parts = cluster.dimensions.map(
+    (_, d) => (node.capacity?.[d] ?? 1) / sum(usable.map((one) => one.capacity?.[d] ?? 1))
+  )
+  return Math.ceil(Math.max(...parts) * sum(tenant.shards.map((one) => wantedOf(at(cluster.shards, one)))) - 1e-9) + 1
+}
+
+/** Whether the node has more than that. */
+export const isBeyondSpread = (cluster: Cluster, shard: number, id: string): boolean =>
+  (tenantOf(cluster, shard)?.shards ?? []).filter((one) => at(cluster.shards, one).replicas.includes(id)).length >
+  spreadMax(cluster, shard, nodeOf(cluster, id))
+
 /** The pins of the shard's tenant, if it has `nodesMax`. It follows them, and is on one more node meanwhile. */
 export const tenantPins = (cluster: Cluster, shard: number): ReadonlyArray<string> => {
   const { nodesMax, shards = [] } = tenantOf(cluster, shard) ?? {}
@@ -192,6 +208,7 @@ export const objectionTo = (cluster: Cluster, step: Step & { readonly to: string
       pin !== at(next.shards, shard).replicas[0] &&
       !isLeaving(nodeOf(cluster, pin)) &&
       !faultsOf(cluster, shard).includes("tenant"),
+    "it exceeds the tenant's spread": isForBalance && isCopy && isBeyondSpread(next, shard, to),
     "it balances a pinned shard": isForBalance && pin !== undefined,
     "it costs the shard a failure domain":
       isForBalance && levelsOf(cluster).some((level) => domainsIn(next, level) < domainsIn(cluster, level))

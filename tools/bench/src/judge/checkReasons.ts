@@ -13,6 +13,7 @@ import {
   fairShare,
   faultsOf,
   fullness,
+  isBeyondSpread,
   isLeaving,
   isOverLimit,
   loadOn,
@@ -31,6 +32,7 @@ export const checkReasons = (cluster: Cluster, plan: ExplainedPlan, demand: Dema
   demand(plan.remaining === 0, "the last plan leaves moves for later")
   checkRest(cluster, plan, demand)
   checkStranded(cluster, plan, demand)
+  checkSpread(cluster, demand)
   for (const { id } of activeIn(cluster)) {
     const ratio = fullness(cluster, id)
     const hot = plan.hot.find(({ node }) => node === id)
@@ -94,6 +96,21 @@ const checkStranded = (cluster: Cluster, { stranded }: ExplainedPlan, demand: De
       const helps = ({ to }: { readonly to: string }) => excess === 0 || gathersAt(to)
       demand(!copies.some(helps), "a replica is stranded, although a node can take it")
     }
+  }
+}
+
+const checkSpread = (cluster: Cluster, demand: Demand): void => {
+  for (const [index, shard] of cluster.shards.entries()) {
+    const crowded = awaitsRepair(cluster, shard)
+      ? []
+      : shard.replicas.filter((id) => isBeyondSpread(cluster, index, id))
+    const copies = crowded
+      .flatMap((id) => stepsOff(cluster, index, id))
+      .filter(({ to }) => !shard.replicas.includes(to))
+    demand(
+      copies.every((step) => objectionTo(cluster, step, true) !== undefined),
+      "a node stays beyond a tenant's spread, although another can take a replica"
+    )
   }
 }
 

@@ -13,6 +13,7 @@ import {
   fairShare,
   faultsOf,
   fullness,
+  isBeyondSpread,
   isOverLimit,
   nodeOf,
   objectionTo,
@@ -52,7 +53,8 @@ export const checkSteps = (start: Cluster, plan: ExplainedPlan, limits: Limits, 
       cluster = after(cluster, move)
     }
   }
-  if (drops.length === 0 && brokenRules(start).length === 0) checkBalancing(start, cluster, plan, demand)
+  const isSpread = start.shards.every(({ replicas }, shard) => !replicas.some((id) => isBeyondSpread(start, shard, id)))
+  if (drops.length === 0 && brokenRules(start).length === 0 && isSpread) checkBalancing(start, cluster, plan, demand)
   return cluster
 }
 
@@ -114,6 +116,7 @@ const isTrueCause = (
     if (from === undefined) return cause === "orphaned"
     // The pin may need another move of the shard too.
     if (cause === "pinned") return all.some((move) => move.shard === shard && move.to === pinOf(cluster, shard))
+    if (cause === "tenant" && isBeyondSpread(cluster, shard, from)) return true
     if (cause === "tenant") return faultsOf(cluster, shard).includes("tenant") || tenantPins(cluster, shard).length > 0
     if (cause === "domain") return sum(crowdingOf(cluster, shard)) > 0
     if (cause === "limit") return isOverLimit(cluster, from)

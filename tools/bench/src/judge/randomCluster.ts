@@ -14,6 +14,7 @@ export const optionChances = {
   followerLoads: 0.4,
   sizes: 0.15,
   tenants: 0.4,
+  spread: 0.25,
   pins: 0.3,
   penalties: 0.15,
   conditions: 0.5
@@ -68,13 +69,15 @@ export const randomCluster = (seed: number): Case & { readonly options: Readonly
   const tenantOf = (first: number): Tenant => {
     const some = (count: number) => Array.from({ length: count }, (_, index) => first + index)
     return pick<Tenant>([
-      { shards: some(between(3, 15)), requires: ["ssd"] },
+      { shards: some(between(3, 15)), requires: ["ssd"], spread: has("spread") },
       { shards: some(between(3, 10)), forbids: ["ssd"] },
       { shards: some(between(2, 5)), perNodeMax: has("replicas") ? 3 : 1 },
       { shards: some(between(2, 5)), nodesMax: has("replicas") ? between(3, 4) : between(1, 2) }
     ])
   }
   const tenants = has("tenants") ? [0, 15].slice(0, between(1, 2)).map(tenantOf) : []
+  const topic = [...shards.keys()].slice(15 * tenants.length, 15 * tenants.length + 18)
+  if (has("spread")) tenants.push({ shards: topic, spread: true })
   const active = nodes.filter(({ condition }) => condition === "active")
   const pinned = has("pins") ? new Set([0, 1, 2].map(() => between(0, shards.length - 1))) : []
   const pins = Array.from(pinned, (shard) => ({ shard, node: pick(active).id }))

@@ -19,6 +19,7 @@ import {
   penaltyOf,
   perDomainMax,
   pinOf,
+  spreadMax,
   suits,
   sum,
   wantedOf
@@ -94,9 +95,13 @@ function* shardRows(cluster: Cluster) {
   }
 }
 
-function* tenantRows({ nodes, tenants }: Cluster) {
+function* tenantRows(cluster: Cluster) {
+  const { nodes, tenants } = cluster
   for (const [index, { nodesMax, perNodeMax, shards }] of tenants.entries()) {
-    if (perNodeMax !== undefined) for (const node of nodes) yield `${total("x", shards, [node])} <= ${perNodeMax}`
+    for (const node of nodes) {
+      const most = Math.min(perNodeMax ?? Infinity, spreadMax(cluster, at(shards, 0), node))
+      if (most < Infinity) yield `${total("x", shards, [node])} <= ${most}`
+    }
     if (nodesMax === undefined) continue
     yield `${total("u", [index], nodes)} <= ${nodesMax}`
     for (const shard of shards) for (const { id } of nodes) yield `x_${shard}_${id} - u_${index}_${id} <= 0`

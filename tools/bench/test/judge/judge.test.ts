@@ -1,6 +1,7 @@
 import { readFileSync } from "node:fs"
 
 import * as planner from "@coterie/rebalancer"
+import { seededRandom } from "@coterie/tools-wan/hub/seededRandom"
 import { assert, describe, it } from "vitest"
 
 import { judge } from "../../src/judge/judge.ts"
@@ -52,15 +53,28 @@ describe("the planner", () => {
     }
   )
 
-  it("moves at most a quarter more load than the solver, in clusters that were chosen for being hard", () => {
-    const compared = all("solved")
-      .filter(({ cluster }) => cluster.dimensions.length === 1)
-      .flatMap((given) => {
-        const { copied, end, judged } = judge(planner, given)
-        return judged !== "balance" ? [] : { moved: copied.load, least: leastCopied(given.cluster, end).load }
-      })
-    const total = (side: string) => compared.reduce((sum, one) => sum + one[side], 0)
-    assert.isAtMost(total("moved"), 1.25 * total("least"))
+  it("moves at most a tenth more load than the solver, in clusters that only need balancing", () => {
+    const random = seededRandom(1)
+    const nodes = Array.from({ length: 6 }, (_, node) => ({ id: `n${node}`, condition: "active" }))
+    const drawShard = () => ({
+      replicas: [`n${Math.floor(6 * random() ** 1.5)}`],
+      load: [1 + Math.floor(99 * random())]
+    })
+    let moved = 0
+    let least = 0
+    for (let round = 0; round < 12; round++) {
+      const cluster = {
+        dimensions: ["cpu"],
+        nodes,
+        shards: Array.from({ length: 30 }, drawShard),
+        pins: [],
+        tenants: []
+      }
+      const { copied, end } = judge(planner, { cluster, movesPerNode: 256 })
+      moved += copied.load
+      least += leastCopied(cluster, end).load
+    }
+    assert.isAtMost(moved, 1.1 * least)
   })
 
   it("leaves no node hot that one step would cool", () => {

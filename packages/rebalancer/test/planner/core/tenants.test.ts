@@ -1,7 +1,12 @@
 import { assert, describe, it } from "@effect/vitest"
 
-import { type ClusterSnapshot, findSnapshotFault, type Tenant } from "../../../src/planner/core/model/snapshot.ts"
-import { afterPlan, clusterOf, loadsOf, planUnlimited, times } from "../../support/plans.ts"
+import {
+  type ClusterSnapshot,
+  findSnapshotFault,
+  makeSnapshot,
+  type Tenant
+} from "../../../src/planner/core/model/snapshot.ts"
+import { afterPlan, clusterOf, loadsOf, planUnlimited, settle, times } from "../../support/plans.ts"
 import { seededRandom } from "../../support/seededNoise.ts"
 
 /** Names of the nodes that have the tenant's shards, in their order. */
@@ -161,9 +166,42 @@ describe("a tenant", () => {
     [[{ shards: [9] }], "there is no shard 9"],
     [[{ shards: [0] }, { shards: [0] }], "shard 0 has two tenants"],
     [[{ shards: [0], perNodeMax: 0 }], "perNodeMax of tenant 0 is 0"],
-    [[{ shards: [0], nodesMax: Number.NaN }], "nodesMax of tenant 0 is NaN"]
+    [[{ shards: [0], nodesMax: Number.NaN }], "nodesMax of tenant 0 is NaN"],
+    [[{ shards: [0], spread: "yes" }], 'spread of tenant 0 is "yes"'],
+    [[{ shards: [0], spread: true, nodesMax: 2 }], "tenant 0 has both spread and nodesMax"]
   ])("that contradicts itself is refused", (tenants, reason) => {
     assert.include(findSnapshotFault({ ...clusterOf({ a: [1, 2] }), tenants }), reason)
+  })
+})
+
+describe("a tenant with spread", () => {
+  const tenant = { shards: [...times(12, 0).keys()], spread: true }
+  const countsIn = (snapshot: ClusterSnapshot) =>
+    snapshot.nodes.map(({ id }) => homesOf(snapshot, tenant).filter((home) => home === id).length)
+  const countsAfter = (snapshot: ClusterSnapshot) => countsIn(settle({ ...snapshot, tenants: [tenant] }).snapshot)
+
+  it("does not pile up on a new node, although its shards would fill it in the fewest moves", () => {
+    const cluster = clusterOf({ a: times(4, 30), b: times(4, 30), c: times(4, 30), d: [] })
+    const small = ["a", "b", "c"].flatMap((id) => times(100, 4).map((load) => ({ replicas: [id], load: [load] })))
+    const large = homesOf(cluster, tenant).map((id) => ({ replicas: [id], load: [30] }))
+    const snapshot = makeSnapshot({ ...cluster, shards: [...large, ...small] })
+    assert.isAbove(countsIn(settle(snapshot).snapshot)[3], 4)
+    assert.strictEqual(countsAfter(snapshot)[3], 4)
+  })
+
+  it("leaves a node that has all of it, although the load is even", () => {
+    const snapshot = clusterOf({ a: times(12, 10), b: times(12, 10), c: times(12, 10) })
+    assert.strictEqual(countsAfter(snapshot)[0], 5)
+  })
+
+  it("has shares by capacity", () => {
+    const snapshot = clusterOf({ a: times(12, 10), b: times(12, 10) }, { a: { capacity: [1] }, b: { capacity: [3] } })
+    assert.isAtMost(countsAfter(snapshot)[0], 4)
+  })
+
+  it("exceeds a share for a repair that has no other home", () => {
+    const snapshot = clusterOf({ a: times(12, 10), b: [], c: [] }, { a: { condition: "dead" }, c: { limit: [20] } })
+    assert.deepStrictEqual(countsAfter(snapshot), [0, 10, 2])
   })
 })
 

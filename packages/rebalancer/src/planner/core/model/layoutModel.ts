@@ -109,6 +109,8 @@ export interface Tenants {
   readonly isPinned?: Uint8Array
   /** T: the one node on which a scattered tenant gathers, or -1 (`repair/gatherTenants.ts`). */
   readonly gathersAt?: Int32Array
+  /** T x N: the most copies that balancing brings a node to, or leaves it with. Undefined if no tenant has `spread`. */
+  readonly spreadMax: Float64Array | undefined
   /** T */
   readonly perNodeMax: Float64Array
   readonly nodesMax: Float64Array

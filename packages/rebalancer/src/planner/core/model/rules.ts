@@ -4,7 +4,7 @@ import type { DomainLevel, Layout, Rules } from "./layoutModel.ts"
 import { wasOn } from "./penalty.ts"
 import { afterPending, countCopies } from "./pending.ts"
 import type { ClusterSnapshot } from "./snapshot.ts"
-import { makeTenants, suitsTenant, tenantAllows } from "./tenants.ts"
+import { isBeyondSpread, makeTenants, suitsTenant, tenantAllows } from "./tenants.ts"
 
 export type { DomainLevel, Rules } from "./layoutModel.ts"
 
@@ -114,9 +114,17 @@ export const keepsDomains = (layout: Layout, row: number, node: number, from = l
   return true
 }
 
-/** Whether balancing may move the copy to the node. Only a repair may cost a shard one of its domains. */
+/**
+ * Whether balancing may move the copy to the node. Only a repair may cost a shard one of its domains, or exceed its
+ * tenant's `spread`.
+ */
 export const mayBalance = (layout: Layout, row: number, node: number, from = layout.home[row]!): boolean => {
-  if (!obeysRules(layout, row, node) || !keepsDomains(layout, row, node, from)) return false
+  if (
+    !obeysRules(layout, row, node) ||
+    !keepsDomains(layout, row, node, from) ||
+    isBeyondSpread(layout, Math.floor(row / layout.copies), node, 1)
+  )
+    return false
   const { penalty } = layout.rules
   if (penalty === undefined) return true
   // To redirect a copy that the plan has moved already may be to redirect a repair.

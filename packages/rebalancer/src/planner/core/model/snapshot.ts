@@ -83,6 +83,11 @@ export interface Tenant {
   readonly perNodeMax?: number
   /** Maximum number of nodes with copies: 1 keeps them together. */
   readonly nodesMax?: number
+  /**
+   * Keeps each node within its share of the copies, rounded up, plus one. A repair may exceed that if no other node can
+   * take the copy.
+   */
+  readonly spread?: boolean
 }
 
 /** A move that has begun and that the replicas do not show yet. */
@@ -403,11 +408,16 @@ const findShardFault = ({
 
 const findTenantFault = ({ shards, tenants = [] }: ClusterSnapshot): string | undefined => {
   const owned = new Set<number>()
-  for (const [index, { nodesMax = Infinity, perNodeMax = Infinity, shards: own }] of tenants.entries()) {
+  for (const [
+    index,
+    { nodesMax = Infinity, perNodeMax = Infinity, shards: own, spread = false }
+  ] of tenants.entries()) {
     const shared = own.find((shard) => owned.has(shard))
     if (shared !== undefined) return `shard ${shared} has two tenants: it may have one`
     for (const shard of own) owned.add(shard)
     if (!(perNodeMax >= 1)) return `perNodeMax of tenant ${index} is ${perNodeMax}: it must be at least 1`
+    if (typeof spread !== "boolean") return `spread of tenant ${index} is ${show(spread)}: it must be true or false`
+    if (spread && nodesMax < Infinity) return `tenant ${index} has both spread and nodesMax: it may have one of them`
     const least = own.reduce((most, shard) => Math.max(most, copiesWantedBy(shards, shard)), 1)
     if (!(nodesMax >= least)) {
       return `nodesMax of tenant ${index} is ${nodesMax}: copies of a shard are on different nodes, so ${least} is the least`
@@ -417,7 +427,7 @@ const findTenantFault = ({ shards, tenants = [] }: ClusterSnapshot): string | un
 }
 
 /** A shard that states no number keeps the one that it has. */
-const copiesWantedBy = ({ copies, replicas, wanted }: ShardColumns, shard: number): number => {
+export const copiesWantedBy = ({ copies, replicas, wanted }: ShardColumns, shard: number): number => {
   const stated = wanted?.[shard] ?? 0
   return stated > 0
     ? stated

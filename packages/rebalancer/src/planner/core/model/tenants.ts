@@ -1,11 +1,20 @@
 /** Checks whether a node meets the requirements of a shard's tenant. */
+import { takersIn } from "./backoff.ts"
 import type { Layout, Tenants } from "./layoutModel.ts"
-import { accepts, type ClusterSnapshot, type SnapshotNode, type Tenant } from "./snapshot.ts"
+import {
+  accepts,
+  capacitiesIn,
+  type ClusterSnapshot,
+  copiesWantedBy,
+  type SnapshotNode,
+  type Tenant
+} from "./snapshot.ts"
 
 export type { Tenants } from "./layoutModel.ts"
 
 /** Indexes the tenants; undefined when there are none. */
-export const makeTenants = ({ nodes, pins = [], shards, tenants = [] }: ClusterSnapshot): Tenants | undefined => {
+export const makeTenants = (snapshot: ClusterSnapshot): Tenants | undefined => {
+  const { nodes, pins = [], shards, tenants = [] } = snapshot
   if (tenants.length === 0) return undefined
   const ofShard = new Int32Array(shards.count).fill(-1)
   for (const [index, tenant] of tenants.entries()) for (const shard of tenant.shards) ofShard[shard] = index
@@ -19,10 +28,51 @@ export const makeTenants = ({ nodes, pins = [], shards, tenants = [] }: ClusterS
     ofShard,
     isPinned,
     suits: Uint8Array.from(tenants.flatMap((tenant) => nodes.map((node) => (suits(tenant, node) ? 1 : 0)))),
+    spreadMax: tenants.some(({ spread }) => spread === true) ? spreadMaxIn(snapshot) : undefined,
     perNodeMax: Float64Array.from(tenants, ({ perNodeMax }) => perNodeMax ?? Infinity),
     nodesMax: Float64Array.from(tenants, ({ nodesMax }) => nodesMax ?? Infinity)
   }
 }
+
+/** A node's share is its part of the capacity that the tenant may use, in the dimension in which that part is largest. */
+const spreadMaxIn = (snapshot: ClusterSnapshot): Float64Array => {
+  const { dimensions, nodes, shards, tenants = [] } = snapshot
+  const takers = takersIn(snapshot)
+  const capacities = dimensions.map((_, d) => capacitiesIn(nodes, d))
+  const most = new Float64Array(tenants.length * nodes.length).fill(Infinity)
+  for (const [index, tenant] of tenants.entries()) {
+    if (tenant.spread !== true) continue
+    const copies = tenant.shards.reduce((sum, shard) => sum + Math.max(1, copiesWantedBy(shards, shard)), 0)
+    const usable = [...nodes.keys()].filter((node) => takers[node] === true && suits(tenant, nodes[node]!))
+    const totals = capacities.map((own) => usable.reduce((sum, node) => sum + own[node]!, 0))
+    for (const node of usable) {
+      const share = copies * Math.max(...capacities.map((own, d) => own[node]! / totals[d]!))
+      // A whole share must not be rounded up for the last bit of a division.
+      most[index * nodes.length + node] = Math.ceil(share - 1e-9) + 1
+    }
+  }
+  return most
+}
+
+/** Whether the node, with `added` more copies of the shard's tenant, has more than the tenant's `spread` allows. */
+export const isBeyondSpread = (
+  { nodes, rules: { tenants }, tenantCopies }: Layout,
+  shard: number,
+  node: number,
+  added = 0
+): boolean => {
+  if (tenants?.spreadMax === undefined) return false
+  const index = tenants.ofShard[shard]! * nodes + node
+  return index >= 0 && tenantCopies[index]! + added > tenants.spreadMax[index]!
+}
+
+/** How many copies the nodes have beyond their tenants' `spread`. */
+export const countBeyondSpread = ({ rules, tenantCopies }: Layout): number =>
+  rules.tenants?.spreadMax?.reduce((sum, most, index) => sum + Math.max(0, tenantCopies[index]! - most), 0) ?? 0
+
+/** Whether the number of copies that the tenant may have on the node is limited. */
+export const hasSeats = ({ nodes, rules: { tenants } }: Layout, tenant: number, node: number): boolean =>
+  Math.min(tenants!.perNodeMax[tenant]!, tenants!.spreadMax?.[tenant * nodes + node] ?? Infinity) < Infinity
 
 const suits = ({ forbids = [], requires = [] }: Tenant, { attributes = [] }: SnapshotNode): boolean =>
   requires.every((name) => attributes.includes(name)) && !forbids.some((name) => attributes.includes(name))

@@ -3,7 +3,7 @@ import { isReadable, type Layout, missingCopies } from "./layout.ts"
 import type { ExplainedPlan } from "./plan.ts"
 import { isCrowded } from "./rules.ts"
 import { type ClusterSnapshot, nameOf } from "./snapshot.ts"
-import { tenantAllows } from "./tenants.ts"
+import { countBeyondSpread, tenantAllows } from "./tenants.ts"
 
 /** Copies that must leave their node, and shards without an owner or with too few copies, that found no home. */
 export const findStranded = (layout: Layout, snapshot: ClusterSnapshot): ExplainedPlan["stranded"] => {
@@ -35,7 +35,7 @@ export const countMisplaced = (layout: Layout): number => {
     if (!tenantAllows(layout, row, node)) count++
     for (const level of rules.levels) if (isCrowded(layout, level, row, node)) count++
   }
-  return count
+  return count + countBeyondSpread(layout)
 }
 
 /** The load above limits, in fair shares. */

@@ -14,9 +14,19 @@ import {
   missingCopies,
   takeStep
 } from "../model/layout.ts"
-import { copyOn, isAtPin, isCrowded, keepsDomains, mayHold, mayLead, mayStep, repairPenalty } from "../model/rules.ts"
+import {
+  copyOn,
+  isAtPin,
+  isCrowded,
+  keepsDomains,
+  mayBalance,
+  mayHold,
+  mayLead,
+  mayStep,
+  repairPenalty
+} from "../model/rules.ts"
 import { bestHome, findRoomy, type Search } from "../model/search.ts"
-import { tenantAllows } from "../model/tenants.ts"
+import { countBeyondSpread, isBeyondSpread, tenantAllows } from "../model/tenants.ts"
 import { depthMax, makeChains } from "./chains.ts"
 import { isSmall, type Need, repack } from "./repack.ts"
 import { isTinyAddition, makeTinySpread, type TinySpread } from "./spreadTiny.ts"
@@ -24,15 +34,17 @@ import { isTinyAddition, makeTinySpread, type TinySpread } from "./spreadTiny.ts
 /** Homes tried for each copy in a large cluster. */
 const repairSamples = 48
 
+type Cause = "tenant" | "domain" | "limit" | "spread"
+
 /** Shards that moved because of a constraint, with the first one that they broke. */
-export type Mended = ReadonlyMap<number, "tenant" | "domain" | "limit">
+export type Mended = ReadonlyMap<number, Cause>
 
 /** Takes the copy's load to a node that `accepts` it, by default one without a copy. Returns whether there was one. */
 type Move = (row: number, accepts?: (node: number) => boolean) => boolean
 
 /** One kind of repair. It has a `cause` if neither the node nor a pin shows why a copy moves. */
 interface Repair {
-  readonly cause?: "tenant" | "domain" | "limit"
+  readonly cause?: Cause
   /** Whether it runs without `balancing` too. */
   readonly isUrgent?: boolean
   readonly run: (search: Search, move: Move) => void
@@ -45,7 +57,8 @@ export const repairs: ReadonlyArray<Repair> = [
   { run: (search, move) => followPins(search, move) },
   { cause: "tenant", run: (search, move) => obeyTenants(search, move) },
   { cause: "domain", run: (search, move) => spreadOverDomains(search, move) },
-  { cause: "limit", run: (search, move) => respectLimits(search, move) }
+  { cause: "limit", run: (search, move) => respectLimits(search, move) },
+  { cause: "spread", run: (search, move) => spreadTenants(search, move) }
 ]
 
 /** The repairs that give a home to copies that have none, or must leave theirs. */
@@ -57,7 +70,7 @@ export const urgentRepairs = repairs.filter(({ isUrgent }) => isUrgent === true)
  */
 export const repair = (search: Search, isDrainAlone = false, kinds = repairs): Mended => {
   const { layout } = search
-  const causes = new Map<number, "tenant" | "domain" | "limit">()
+  const causes = new Map<number, Cause>()
   const chains = makeChains(layout)
   /** Runs one kind of repair, with chains up to this depth. Returns whether a copy found no home. */
   const isBlocked = ({ cause, run }: Repair, depth: number): boolean => {
@@ -277,6 +290,23 @@ const obeyTenants = (search: Search, move: Move): void => {
     if (home[row]! < 0 || tenantAllows(layout, row, home[row]!)) continue
     move(row, (node) => copyOn(layout, row, node) < 0 && tenantAllows(layout, row, node))
   }
+}
+
+/**
+ * Moves copies off nodes that have too many of a tenant with `spread`. That is a wish, so only moves that balancing may
+ * make will do. Copies that the plan moves anyway go first, then followers, and of those the smallest.
+ */
+const spreadTenants = (search: Search, move: Move): void => {
+  const { layout } = search
+  const { copies, home, open, rules, start } = layout
+  if (countBeyondSpread(layout) === 0) return
+  search.effort -= home.length
+  const isBeyond = (row: number): boolean =>
+    open[home[row]!] === 1 && isBeyondSpread(layout, Math.floor(row / copies), home[row]!)
+  const rank = (row: number): number => (home[row] === start[row] ? 1 + Number(row % copies === 0) : 0)
+  const rows = [...home.keys()].filter((row) => isBeyond(row) && rules.resting[Math.floor(row / copies)] === 0)
+  for (const row of rows.toSorted((a, b) => rank(a) - rank(b) || sizeOf(layout, a) - sizeOf(layout, b)))
+    if (isBeyond(row)) move(row, (node) => mayBalance(layout, row, node))
 }
 
 /** Moves copies out of domains that hold more of a shard than they should. */

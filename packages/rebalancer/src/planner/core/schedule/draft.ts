@@ -10,6 +10,7 @@ import type { ExplainedPlan, MoveCause } from "../model/plan.ts"
 import { type Search, startSearch } from "../model/search.ts"
 import type { PlannerSettings } from "../model/settings.ts"
 import type { ClusterSnapshot } from "../model/snapshot.ts"
+import { isBeyondSpread } from "../model/tenants.ts"
 import { amountUnmet, countMisplaced, excessOf, findStranded } from "../model/unmet.ts"
 import type { Unsettled } from "../model/unsettled.ts"
 import { isSmall } from "../repair/repack.ts"
@@ -126,15 +127,18 @@ export const economize = (task: Drafted, search: Search, outcome: SearchOutcome)
 
 /** Returns why a shard moves off a node. */
 const causesIn =
-  ({ before: { dimensions, load, rules }, snapshot }: Drafted, mended: Mended) =>
+  ({ before, snapshot }: Drafted, mended: Mended) =>
   (shard: number, from: number, to?: number): MoveCause => {
+    const { dimensions, load, rules } = before
     if (from < 0) return "orphaned"
     const { condition, limit } = snapshot.nodes[from]!
     if (condition === "dead" || condition === "removed" || condition === "draining") return condition
     const cause = mended.get(shard)
     // Another copy of the same shard may move for balance, or for its pin.
     if (cause === "limit" && limit?.some((most, d) => load[from * dimensions + d]! > most) === true) return cause
-    if (cause === undefined || cause === "limit") return rules.pins.has(shard) ? "pinned" : "balance"
+    if (cause === "spread" && isBeyondSpread(before, shard, from)) return "tenant"
+    if (cause === undefined || cause === "limit" || cause === "spread")
+      return rules.pins.has(shard) ? "pinned" : "balance"
     return to !== undefined && rules.pins.get(shard) === to ? "pinned" : cause
   }
 

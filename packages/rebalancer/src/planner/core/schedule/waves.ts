@@ -3,6 +3,7 @@
  * one frees.
  */
 import type { Layout } from "../model/layout.ts"
+import { hasSeats } from "../model/tenants.ts"
 import type { Unsettled } from "../model/unsettled.ts"
 import type { NetMoves } from "./netMoves.ts"
 
@@ -65,13 +66,17 @@ export const makeWaves = (
   }
 }
 
-/** A tenant with a `perNodeMax` sends a copy to a node only after its other copies have left that node. */
-const makeSeats = ({ nodes, rules: { tenants } }: Layout, moves: NetMoves, running: Unsettled["running"]) => {
+/** A tenant with `perNodeMax` or `spread` sends a copy to a node only after its other copies have left that node. */
+const makeSeats = (layout: Layout, moves: NetMoves, running: Unsettled["running"]) => {
+  const {
+    nodes,
+    rules: { tenants }
+  } = layout
   /** By tenant and node: the wave after the last one in which a copy leaves. */
   const vacated = new Map<number, number>()
   const keyOf = (shard: number, node: number): number => {
     const tenant = tenants?.ofShard[shard] ?? -1
-    return node >= 0 && tenant >= 0 && tenants!.perNodeMax[tenant]! < Infinity ? tenant * nodes + node : -1
+    return node >= 0 && tenant >= 0 && hasSeats(layout, tenant, node) ? tenant * nodes + node : -1
   }
   for (const { from, shard } of running) if (keyOf(shard, from) >= 0) vacated.set(keyOf(shard, from), 1)
   return {
