@@ -15,8 +15,8 @@ export interface Leadership {
   /** The leader, or undefined if none is known. */
   readonly leader: NodeId | undefined
   /**
-   * Increases with every new leader. It starts again if all voters lose their state, or the store forgets the lease. It
-   * is a fencing token only if the strategy says so.
+   * Increases with every new leader. The built-in strategies never go below the time of day, except on etcd. It is a
+   * fencing token only if the strategy says so.
    */
   readonly term: number
 }
@@ -114,8 +114,9 @@ export class Election extends Context.Service<
      */
     readonly failOver?: Duration.Duration | undefined
     /**
-     * Whether terms keep increasing after all nodes were stopped. If so, no node led before term 1. Undefined counts as
-     * false. A strategy checks this node's own storage, so all nodes must use the same kind.
+     * Whether terms keep increasing after all nodes were stopped. If so, an election without a record has had no
+     * leader. Undefined counts as false. A strategy checks this node's own storage, so all nodes must use the same
+     * kind.
      */
     readonly survivesRestarts?: boolean | undefined
     /**

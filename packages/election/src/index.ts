@@ -89,6 +89,7 @@ export {
   type TakeOver
 } from "./stores/LeaseStore.ts"
 export { type LeaseHandlers, LeaseTransport } from "./strategies/leasedQuorum/LeaseTransport.ts"
+export type { VotedUnder } from "./strategies/leasedQuorum/core/votedUnder.ts"
 export { PromiseStore, PromiseStoreFailed } from "./strategies/leasedQuorum/PromiseStore.ts"
 export { mayServeRead, type ReadDemand, replicaAgeMillis, type ReplicaProgress } from "./engines/reads/core/readGate.ts"
 export { type ReadLevel, stalenessMillisOf } from "./engines/reads/core/readLevel.ts"
@@ -96,7 +97,7 @@ export { layerSuspendClock, leaseNowMillis, leaseTimeReader, SuspendClock } from
 export { SqlitePromiseStore } from "./strategies/leasedQuorum/SqlitePromiseStore.ts"
 export { ChangingVoters, type ListedVoters } from "./strategies/leasedQuorum/ChangingVoters.ts"
 export { Election, type Leadership, NotLeading, type Quorum, TransferRefused } from "./Election.ts"
-export { LeaderLease, LeadershipLost } from "./leadership/LeaderLease.ts"
+export { type EarlierGrants, type Grants, LeaderLease, LeadershipLost } from "./leadership/LeaderLease.ts"
 export {
   InMemoryGroups,
   type InMemoryGroupsOptions,

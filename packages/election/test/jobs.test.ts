@@ -28,14 +28,14 @@ it("runs a job once for each tick, with rising tokens, and logs only the runs", 
   expect([await tick(), await tick()]).toEqual(["here", "elsewhere"])
   await vi.advanceTimersByTimeAsync(hour)
   expect(await tick()).toBe("here")
-  expect(tokens).toEqual([1, 2])
+  expect(tokens).toEqual(["03", "04"].map((hour) => Date.parse(`2030-01-01T${hour}:00Z`)))
   expect(lines).toEqual(
     ["03", "04"].map((due, index) => ({
       level: "info",
       message: "the job succeeded",
       job: "shop.report",
       due: `2030-01-01T${due}:00:00.000Z`,
-      token: index + 1,
+      token: tokens[index],
       durationMillis: expect.any(Number)
     }))
   )

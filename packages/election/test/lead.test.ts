@@ -76,7 +76,8 @@ describe("lead", () => {
         }
       })
       assert.strictEqual(result, "won again")
-      assert.deepStrictEqual(tokens, [1, 3])
+      assert.lengthOf(tokens, 2)
+      assert.isAbove(tokens[1], tokens[0] + 1)
       assert.instanceOf(checks[0], LeadershipLost)
     })
   )
@@ -202,7 +203,7 @@ describe("lead", () => {
       const keep = (...parts: Array<unknown>) => void lines.push(parts)
       await lead({ ...options, logger: { log: keep, warn: keep, error: keep } }, () => {})
       for (const parts of lines) assert.lengthOf(parts, 1)
-      assert.match(lines.join("\n"), /^\w.* \w+=1\b/m)
+      assert.match(lines.join("\n"), /^\w.* \w+=\d+\b/m)
     })
   )
 

@@ -2,10 +2,10 @@
  * The cluster below a program's kinds of shards, with Effect. It takes the options of `runShards` that say how the
  * processes find each other. All kinds share its election.
  */
-import type { Election } from "@coterie/election"
-import type { Membership, PeerCalls } from "@coterie/membership"
+import { Election, SuspendClock } from "@coterie/election"
+import { Membership, PeerCalls } from "@coterie/membership"
 import { checkLayerOptions, type OptionInvalid, type OptionsInput } from "@coterie/membership/internal/options"
-import { Effect, Layer, Schema } from "effect"
+import { Context, Effect, Layer, Schema } from "effect"
 
 import { shardSetOptions } from "./shards/model/ShardsOptions.ts"
 import { KindSupervisor } from "./shards/node/KindSupervisor.ts"
@@ -17,7 +17,7 @@ import { refuseOption, superviseKinds } from "./shards/run/superviseKinds.ts"
 const Options = Schema.Struct({
   /**
    * The name of the cluster: 1 to 32 lower-case letters, digits and `._-`. **Another name is another cluster**, which
-   * runs the same keys a second time, with tokens that start again.
+   * runs the same keys a second time.
    */
   name: shardSetOptions.name,
   ...clusterOptions
@@ -29,12 +29,19 @@ export type ShardClusterOptions = OptionsInput<typeof Options>
 type Provided = Election | Membership | PeerCalls | ShardDirectory
 
 /**
+ * Any other service would replace one of the program, such as its own `LeaseStore`. The kinds look for the last two,
+ * which no program provides for another purpose.
+ */
+const namedOnly = (all: Context.Context<Provided>): Context.Context<Provided> =>
+  Context.pick(Election, Membership, PeerCalls, ShardDirectory, KindSupervisor, SuspendClock)(all)
+
+/**
  * Provides what the layers of kinds and `leaderTask` need in production.
  *
  * @example
  *   import { ShardKind } from "@coterie/rebalancer"
  *   import { ShardCluster } from "@coterie/rebalancer/ShardCluster"
- *   import { Effect, Layer, Schema } from "effect"
+ *   import { Context, Effect, Layer, Schema } from "effect"
  *
  *   const Greeter = ShardKind.make({ name: "greeter", shards: 32, request: Schema.String, reply: Schema.String })
  *   const layer = Greeter.layer({
@@ -56,7 +63,8 @@ export const ShardCluster = {
           // Without it, no shard would get an owner while a process without kinds leads.
           Layer.provideMerge(ShardDirectory.layer({ interval: intervalOf(options) })),
           Layer.provideMerge(bootstrap("ShardCluster", options)),
-          Layer.catchTag("OptionInvalid", (error) => Layer.effectContext<Provided, never, never>(refuseOption(error)))
+          Layer.catchTag("OptionInvalid", (error) => Layer.effectContext<Provided, never, never>(refuseOption(error))),
+          Layer.flatMap((all) => Layer.succeedContext(namedOnly(all)))
         )
       )
     )

@@ -1,4 +1,5 @@
 /** `ShardCluster.layer` in the test's own process. */
+import { LeaseStore } from "@coterie/election"
 import { freePorts } from "@coterie/tools-engines"
 import { Effect, Layer, Logger, ManagedRuntime, Schema } from "effect"
 import { expect, it, onTestFinished } from "vitest"
@@ -17,6 +18,12 @@ it.for([
   expect(await Effect.runPromise(Effect.catchDefect(build, ({ message }) => Effect.succeed(message)))).toContain(
     expected
   )
+})
+
+it("provides no LeaseStore, which would replace the program's own", async () => {
+  const layer = ShardCluster.layer({ name: "app", store: `sqlite:${hostsHere().folder}/app.db` })
+  const found = await Effect.runPromise(Effect.provide(Effect.serviceOption(LeaseStore), layer))
+  expect(found._tag).toBe("None")
 })
 
 it("a kind shares the port for coterie shards with runShards", async () => {

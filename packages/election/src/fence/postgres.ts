@@ -20,8 +20,8 @@ export { FenceFailed } from "./sqlFence.ts"
 /** The second argument of `postgresFence(pool, options)` in `@coterie/election/fence/postgres`. */
 export const PostgresFenceOptions = Schema.Struct({
   /**
-   * The name of the election whose tokens count. Choose a new name when you change the strategy, because its tokens
-   * start again. Default `leader`.
+   * The name of the election whose tokens count. Choose a new name when you move from a store to voters or to etcd,
+   * because the tokens fall then. Default `leader`.
    */
   election: ElectionName,
   /** The schema of the table `coterie_fence`, and of the election's lease when it is in this database. Default `public`. */

@@ -25,8 +25,8 @@ export const SqliteFenceOptions = Schema.Struct({
    */
   path: Schema.NonEmptyString,
   /**
-   * The name of the election whose tokens count. Choose a new name when you change the strategy, because its tokens
-   * start again. Default `leader`.
+   * The name of the election whose tokens count. Choose a new name when you move from a store to voters or to etcd,
+   * because the tokens fall then. Default `leader`.
    */
   election: ElectionName,
   /** How long a write waits while the file is locked. Default 5 s. */

@@ -19,6 +19,24 @@ export class LeadershipLost extends Schema.TaggedError<LeadershipLost>()("Leader
   }
 }
 
+/** What an election remembers of the leases that earlier leaders gave out. */
+export interface EarlierGrants {
+  /** The last `smallTerm` that was allocated, or 0 if none was. Undefined if the election does not know. */
+  readonly smallTerm: number | undefined
+  /** How long those leases may still last, as their leaders recorded it. */
+  readonly lasting: Duration.Duration
+  /** False if a leader may have given out leases without a record. */
+  readonly isComplete: boolean
+}
+
+/** For a leader that gives out leases of its own, which may outlast its term, as a coordinator of shards does. */
+export interface Grants {
+  /** Read it before you allocate a `smallTerm`. */
+  readonly earlier: Effect.Effect<EarlierGrants, LeadershipLost>
+  /** Tells later leaders how long all running leases may last. Returns once every later leader will know. */
+  record(smallTerm: number, lasting: Duration.Duration): Effect.Effect<void, LeadershipLost>
+}
+
 /** A lease covers one period of this node's leadership. */
 export class LeaderLease extends Context.Service<
   LeaderLease,
@@ -37,8 +55,8 @@ export class LeaderLease extends Context.Service<
     readonly continues?: number | undefined
     /**
      * Allocates a number for tokens that only have room for a small one. It is higher than every number of earlier
-     * leaders, and equals `term` if terms are small. Undefined if there is no `token`. Fails if leadership ends before
-     * the number is allocated.
+     * leaders, and follows the clock in seconds. Undefined if there is no `token`. Fails if leadership ends before the
+     * number is allocated.
      */
     readonly smallTerm?: Effect.Effect<number, LeadershipLost> | undefined
     /**
@@ -46,6 +64,8 @@ export class LeaderLease extends Context.Service<
      * cannot record one.
      */
     readonly smallTermAbove?: ((floor: number) => Effect.Effect<number, LeadershipLost>) | undefined
+    /** Undefined where the strategy keeps no such record. */
+    readonly grants?: Grants | undefined
     /**
      * How long an earlier leader may still lead, from the start of the work, because the store has forgotten it.
      * Undefined counts as zero.

@@ -11,7 +11,7 @@ import { Duration, Effect, Option, type Scope, Stream, SubscriptionRef } from "e
 
 import type { Leadership } from "../Election.ts"
 import type { ListedVoters } from "../strategies/leasedQuorum/ChangingVoters.ts"
-import { LeaderLease, LeadershipLost } from "./LeaderLease.ts"
+import { type EarlierGrants, LeaderLease, LeadershipLost } from "./LeaderLease.ts"
 import { retryDelay, untilKnown } from "./untilKnown.ts"
 
 /** Runs the leader's work of one node. */
@@ -39,6 +39,11 @@ export interface LeaderWorkOptions {
   readonly smallTerm?: (term: number) => Effect.Effect<number | undefined>
   /** One try at `LeaderLease.smallTermAbove`, likewise. */
   readonly smallTermAbove?: (term: number, floor: number) => Effect.Effect<number | undefined>
+  /** One try at each operation of `LeaderLease.grants`, likewise. Default: there is no such record. */
+  readonly grants?: {
+    earlier(term: number): Effect.Effect<EarlierGrants | undefined>
+    record(term: number, smallTerm: number, lasting: Duration.Duration): Effect.Effect<true | undefined>
+  }
   /** `LeaderLease.overlap` as of now. Default undefined. */
   readonly overlap?: Effect.Effect<Duration.Duration>
   /** `LeaderLease.voters` of this node's leadership of `term`. Default undefined. */
@@ -113,6 +118,7 @@ const makeLeaseOf = (
   self: NodeId,
   {
     continues,
+    grants,
     overlap,
     remaining = unlimited,
     smallTerm,
@@ -132,6 +138,10 @@ const makeLeaseOf = (
       continues: yield* continues?.(term) ?? Effect.undefined,
       smallTerm: smallTerm && untilKnown(Effect.andThen(check, smallTerm(term))),
       smallTermAbove: smallTermAbove && ((floor) => untilKnown(Effect.andThen(check, smallTermAbove(term, floor)))),
+      grants: grants && {
+        earlier: untilKnown(Effect.andThen(check, grants.earlier(term))),
+        record: (...recorded) => Effect.asVoid(untilKnown(Effect.andThen(check, grants.record(term, ...recorded))))
+      },
       overlap: yield* overlap ?? Effect.undefined,
       voters: voters?.(term),
       vacancy: yield* vacancy ?? Effect.undefined,

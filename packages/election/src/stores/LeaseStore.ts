@@ -33,6 +33,8 @@ export interface TakeOver {
   readonly ttlMillis: number
   /** The new epoch is at least this, in stores that choose epochs freely; must be above `from.epoch`. */
   readonly epochMin: number
+  /** Where a store numbers epochs itself, the lease is taken again until its epoch is above this. Default 0. */
+  readonly epochsAbove?: number | undefined
   /**
    * For stores that wait for a forgotten holder's lease to expire. If the store noticed the loss before `untilMillis`
    * (by `monotonicMillis`), that holder leads for at most this `ttlMillis`, whatever its lease says.

@@ -188,7 +188,7 @@ for (const [what, answer] of [
       const tick = yield* b.tick()
       yield* pass(2)
       assert.deepStrictEqual(results(tick), ["elsewhere"])
-      assert.deepInclude(yield* store.read("app.report"), { holder: undefined, epoch: 2 })
+      assert.deepInclude(yield* store.read("app.report"), { holder: undefined, epoch: 100 })
     })
   )
 

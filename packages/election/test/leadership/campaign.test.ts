@@ -143,14 +143,14 @@ describe("leaderTask", () => {
       })
     )
 
-  it.effect("keeps leading if the task fails only after healthy runs", () =>
+  it.effect("resigns in the end even if each failure comes after a long run", () =>
     Effect.gen(function* () {
       const { election, resignations } = yield* electionOfA
       let starts = 0
       const task = Effect.suspend(() => (starts++, Effect.delay(Effect.die("bug"), "61 seconds")))
       yield* Layer.build(Layer.provide(leaderTask(task), election))
       yield* pass(550)
-      assert.deepStrictEqual([starts, yield* resignations], [9, 0])
+      assert.deepStrictEqual([starts, yield* resignations], [9, 1])
     })
   )
 

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Context, Duration, Effect, Fiber, Layer, Logger, Redacted, Schedule } from "effect"
 import { Client } from "pg"
 
-import { LeaseStore } from "../../src/index.ts"
+import { Election, LeaderLease, LeaseElection, LeaseStore } from "../../src/index.ts"
 import { layerEtcd } from "../../src/stores/etcd/etcd.ts"
 import { layerPostgres, leaseLock } from "../../src/stores/postgres/postgres.ts"
 import { layerRqlite } from "../../src/stores/rqlite/rqlite.ts"
@@ -74,6 +74,19 @@ describe.skipIf(!requireEngine("rqlite", "leases in rqlite over TLS").available)
 })
 
 describe.skipIf(!requireEngine("etcd", "leases in etcd with users").available)("leases in etcd", () => {
+  it.live("continue above the terms of voters, which are far above any revision", () =>
+    Effect.gen(function* () {
+      const urls = urlsOf((yield* startEtcdCluster({ nodes: 1 })).nodes)
+      const tokenOf = (options) =>
+        Election.use(({ whileLeader }) => whileLeader(LeaderLease.useSync(({ token }) => token))).pipe(
+          Effect.provide(Layer.provide(LeaseElection.layer({ name: "app", ...options }), layerEtcd({ urls })))
+        )
+      const first = yield* tokenOf({ self: "a", termsAbove: 1.8e9 })
+      assert.isAbove(first, 1.8e9)
+      assert.isAbove(yield* tokenOf({ self: "b" }), first)
+    })
+  )
+
   it.live("with a user who may only use the keys under the prefix; a wrong password is refused", () =>
     Effect.gen(function* () {
       const { nodes } = yield* startEtcdCluster({ nodes: 1 })

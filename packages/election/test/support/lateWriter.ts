@@ -31,7 +31,7 @@ const makeWrite = Effect.gen(function* () {
       )
   }
   const pool = new Pool({ connectionString: where })
-  yield* Effect.promise(() => pool.query("CREATE TABLE IF NOT EXISTS written(token INTEGER, node TEXT)"))
+  yield* Effect.promise(() => pool.query("CREATE TABLE IF NOT EXISTS written(token BIGINT, node TEXT)"))
   const fence = yield* postgresFence(pool, { timeout: "1 second" })
   return (token: number) =>
     fenced(fence)(

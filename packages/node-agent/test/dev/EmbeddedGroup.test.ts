@@ -43,6 +43,7 @@ describe("a reading of the embedded group", () => {
               until: ({ groups }) => groups[0]?.copies.map(({ state }) => state).join() === expected
             })
           )
+        yield* soon(group("b").write("first"))
         yield* world.kill("c")
         yield* Effect.replicateEffect(soon(group("b").write("missed")), 101)
         assert.isDefined((yield* shows("current,current,down")).members[2]?.silence)

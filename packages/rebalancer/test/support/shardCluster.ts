@@ -18,7 +18,7 @@ export const makeCluster = (settings: Partial<SpaceSettings> = {}, planner = pla
   const effects: Array<HostEffect & { readonly node: string }> = []
   let nowMillis = 0
   let bytesMax = 0
-  let coordinator = startCoordinator({ term: 1, timing, hasPredecessor: false }, nowMillis)
+  let coordinator = startCoordinator({ term: 1, timing, earlierMillis: 0 }, nowMillis)
   const overWire = <A>(message: A): A => {
     const json = JSON.stringify(message)
     bytesMax = Math.max(bytesMax, json.length)
@@ -80,7 +80,7 @@ export const makeCluster = (settings: Partial<SpaceSettings> = {}, planner = pla
       coordinate({ _tag: "Decided", decisions: { drained: [], pins: [], paused: false, ...decisions } }),
     /** Another process leads from now on. */
     replaceCoordinator(term: number): void {
-      coordinator = startCoordinator({ term, timing, hasPredecessor: true }, nowMillis)
+      coordinator = startCoordinator({ term, timing, earlierMillis: timing.waitMillis }, nowMillis)
       coordinate({ _tag: "Members", members: members() })
     },
     pass(millis: number): void {

@@ -12,9 +12,9 @@ import { BareShards } from "./BareShards.ts"
 export const count = 12
 
 /** What shards stand on, in the process of one node. */
-export const makeGround = Effect.fnUntraced(function* (voters: ReadonlyArray<string>) {
+export const makeGround = Effect.fnUntraced(function* (voters: ReadonlyArray<string>, promised = 0) {
   const network = yield* makeMemoryNetwork
-  const disks = new Map<string, number>()
+  const disks = new Map(voters.map((id) => [id, promised]))
   const peers = voters.map((id) => ({ id, address: id }))
   const ground = (self: string) =>
     LeasedQuorumElection.layer().pipe(
@@ -40,9 +40,12 @@ export const makeGround = Effect.fnUntraced(function* (voters: ReadonlyArray<str
   return { ground, setLinks }
 })
 
-/** A cluster whose voters are the given nodes; its processes stop with the scope, all at once. */
-export const makeShardsCluster = Effect.fnUntraced(function* (voters: ReadonlyArray<string>) {
-  const { ground, setLinks } = yield* makeGround(voters)
+/**
+ * A cluster whose voters are the given nodes; its processes stop with the scope, all at once. With `promised`, they
+ * have voted before, so a majority can start without the rest.
+ */
+export const makeShardsCluster = Effect.fnUntraced(function* (voters: ReadonlyArray<string>, promised = 0) {
+  const { ground, setLinks } = yield* makeGround(voters, promised)
   const decisions = Context.get(yield* Layer.build(Overrides.layerMemory), Overrides)
   const processes = new Set<Effect.Effect<void>>()
   yield* Effect.addFinalizer(() => finish(Effect.all(processes, { concurrency: "unbounded" })))

@@ -29,7 +29,7 @@ class Cores {
   spentMillis = 0
 
   constructor(hosts: number, shards: number) {
-    this.#coordinator = startCoordinator({ term: 1, timing, hasPredecessor: false }, 0)
+    this.#coordinator = startCoordinator({ term: 1, timing, earlierMillis: 0 }, 0)
     const names = Array.from({ length: hosts }, (_, index) => `n${index}`)
     for (const [index, node] of names.entries()) {
       const options = {

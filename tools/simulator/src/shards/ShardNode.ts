@@ -236,10 +236,10 @@ export class ShardNode implements Contender<ShardMessage> {
       return this.#stepCoordinator({ _tag: "TermRose", term }, nowMillis)
     this.#hasLost = false
     const { broken, timing } = this.#options
-    const hasPredecessor = term !== 1 && broken !== "takeOver"
+    const earlierMillis = term !== 1 && broken !== "takeOver" ? timing.waitMillis : 0
     const id = broken === "sameTerm" ? {} : { id: `${this.run} ${nowMillis}` }
     this.#coordinator = startCoordinator(
-      { ...id, term, timing, hasPredecessor, vacancyMillis: this.#won.vacancyMillis },
+      { ...id, term, timing, earlierMillis, vacancyMillis: this.#won.vacancyMillis },
       nowMillis
     )
     const members = this.#context.members.map((node) => ({ node, isAlive: true }))

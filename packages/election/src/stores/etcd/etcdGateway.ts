@@ -6,11 +6,19 @@ import { IsUrgent, makeEngineHttp, type Silence } from "../../engines/EngineHttp
 import { type EtcdRefused, makeEtcdClient } from "../../engines/etcd/EtcdClient.ts"
 import type { EtcdAuth } from "../../engines/etcd/EtcdOptions.ts"
 import type { EngineTls } from "../../engines/optionFields.ts"
-import type { Lease } from "../../strategies/lease/core/leaseContenderState.ts"
 import { batched } from "../batched.ts"
 import { makeEndpoints } from "../endpoints.ts"
 import type { LeaseNote, LeaseStoreError } from "../LeaseStore.ts"
-import { epochIs, type EtcdCompare, leaseIn, noteIn, readRange, readRanges, readTransactions } from "./etcdLease.ts"
+import {
+  epochIs,
+  type EtcdCompare,
+  type EtcdLease,
+  leaseIn,
+  noteIn,
+  readRange,
+  readRanges,
+  readTransactions
+} from "./etcdLease.ts"
 
 type Failure = LeaseStoreError["reason"]
 
@@ -19,11 +27,11 @@ type Route = "/v3/kv/range" | "/v3/kv/txn"
 /** Requests to etcd; keys and values in base64. */
 export interface EtcdGateway {
   /** The lease as of now, linearizable. */
-  read(key: string): Effect.Effect<Lease | undefined, Failure>
+  read(key: string): Effect.Effect<EtcdLease | undefined, Failure>
   /** The note as of now, linearizable. */
   readNote(key: string): Effect.Effect<LeaseNote | undefined, Failure>
-  /** Creates the key unless it is there; returns its create revision. */
-  create(key: string, value: string): Effect.Effect<number | undefined, Failure>
+  /** Creates the key unless it is there or a condition fails; returns its create revision. */
+  create(key: string, value: string, conditions: ReadonlyArray<EtcdCompare>): Effect.Effect<number | undefined, Failure>
   /** Writes the key as it is, so that its version rises; false, and nothing done, unless the conditions hold. */
   touch(key: string, conditions: ReadonlyArray<EtcdCompare>): Effect.Effect<boolean, Failure>
   /** Writes the key; false, and nothing done, unless the conditions hold. */
@@ -69,7 +77,8 @@ export const makeEtcdGateway = Effect.fnUntraced(function* (options: {
   return {
     read: (key) => Effect.flatMap(range(key), leaseIn),
     readNote: (key) => Effect.map(range(key), noteIn),
-    create: (key, value) => change({ key, compare: [epochIs(key, 0)], operation: { request_put: { key, value } } }),
+    create: (key, value, compare) =>
+      change({ key, compare: [epochIs(key, 0), ...compare], operation: { request_put: { key, value } } }),
     touch: (key, compare) =>
       renew({ key, compare, operation: { request_put: { key, ignore_value: true } } }).pipe(
         Effect.provideService(IsUrgent, true),

@@ -25,8 +25,15 @@ export const encodeNoteKey = (prefix: string, name: string, note: string): strin
 
 export const encodeText = (text: string): string => base64(text)
 
-/** The value of a lease: holder and time to live, each on a line. */
-export const encodeValue = (holder: string, ttlMillis: number): string => base64(`${holder}\n${ttlMillis}`)
+/** The value of a lease: holder, time to live, and what its epoch is above its revision, if anything; each on a line. */
+export const encodeValue = (holder: string, ttlMillis: number, offset: number): string =>
+  base64([holder, ttlMillis, ...(offset === 0 ? [] : [offset])].join("\n"))
+
+/** A lease with the offset in its epoch. */
+export interface EtcdLease {
+  readonly lease: Lease
+  readonly offset: number
+}
 
 /** The key is there, and was created at this revision; 0 for a key that is not there. */
 export const epochIs = (key: string, epoch: number): EtcdCompare => ({
@@ -90,17 +97,17 @@ export const readTransactions = bodyReader("/v3/kv/txn", Transactions)
 export const leaseIn = Effect.fnUntraced(function* ({ kvs = [] }: typeof Range.Type) {
   const [found] = kvs
   if (found === undefined) return undefined
-  const [, holder, ttlMillis] = /^(.{1,512})\n(\d{1,8})$/u.exec(text(found.value)) ?? []
+  const [, holder, ttlMillis, offset = "0"] = /^(.{1,512})\n(\d{1,8})(?:\n(\d{1,15}))?$/u.exec(text(found.value)) ?? []
   if (holder === undefined) {
     return yield* violation("/v3/kv/range", "the key of the lease has a value that no lease store wrote")
   }
   const lease: Lease = {
     holder,
-    epoch: found.create_revision,
+    epoch: found.create_revision + Number(offset),
     seq: found.version,
     ttlMillis: Number(ttlMillis)
   }
-  return lease
+  return { lease, offset: Number(offset) } satisfies EtcdLease
 })
 
 /** The note among the keys of an answer, if there is one. */

@@ -53,8 +53,8 @@ export const objectName = (name: string, lengthMax = 253): string => {
 
 /**
  * The epoch is the time of creation in ms plus the number of transitions: `leaseTransitions` alone starts again when
- * the Lease is deleted. Transitions that do not fit that field are in an annotation. `seq` is 1 after a takeover, and
- * then counts the microseconds up to the last renewal.
+ * the Lease is deleted. An annotation adds the steps that follow the clock. `seq` is 1 after a takeover, and then
+ * counts the microseconds up to the last renewal.
  */
 export const leaseOf = ({ metadata, spec }: LeaseObject): Lease => ({
   holder: spec.holderIdentity === "" ? undefined : spec.holderIdentity,
@@ -68,23 +68,18 @@ const offsetKey = "coterie/epoch-offset"
 const offsetOf = ({ annotations }: LeaseObject["metadata"]): number =>
   Number(/^\d{1,15}$/.exec(annotations?.[offsetKey] ?? "")?.[0] ?? 0)
 
-/** `leaseTransitions` has 32 bits, which are 24 days of epochs. This leaves room for other clients to count on. */
+/** `leaseTransitions` has 32 bits. This leaves room for other clients to count on. */
 const transitionsMax = 2e9
 
 const nextTransitions = ({ spec }: LeaseObject): number => ((spec.leaseTransitions ?? 0) + 1) % transitionsMax
 
-/**
- * The Lease after a takeover. Its epoch skips numbers where `epochMin` asks for that, as after a restore.
- * `leaseTransitions` always changes, and takes the whole step if it fits, so that the Lease needs no offset beside that
- * field.
- */
+/** The Lease after a takeover. `leaseTransitions` counts it, and the offset takes the rest of the step to `epochMin`. */
 export const takenOver = (before: LeaseObject, claim: TakeOver, nowMillis: number): LeaseDraft => {
-  const wanted = (before.spec.leaseTransitions ?? 0) + Math.max(1, claim.epochMin - leaseOf(before).epoch)
-  const leaseTransitions = wanted < transitionsMax ? wanted : nextTransitions(before)
-  const spec = { ...before.spec, ...claimed(claim, nowMillis), leaseTransitions }
-  if (leaseTransitions === wanted) return { ...before, spec }
-  const offset = offsetOf(before.metadata) + wanted - leaseTransitions
+  const leaseTransitions = nextTransitions(before)
+  const step = Math.max(1, claim.epochMin - leaseOf(before).epoch)
+  const offset = offsetOf(before.metadata) + step + (before.spec.leaseTransitions ?? 0) - leaseTransitions
   const annotations = { ...before.metadata.annotations, [offsetKey]: String(offset) }
+  const spec = { ...before.spec, ...claimed(claim, nowMillis), leaseTransitions }
   return { ...before, spec, metadata: { ...before.metadata, annotations } }
 }
 

@@ -103,8 +103,8 @@ const noNotes: Notes = { atMillis: 0, byName: {} }
 const makeCalls = Effect.fnUntraced(function* ({ timeout, url }: typeof RedisLeaseOptions.Type) {
   const place = readRedisUrl(Redacted.value(url).trim())
   const timeoutMillis = Math.ceil(Duration.toMillis(timeout))
-  const connect = yield* makeConnect(place, timeoutMillis)
-  const run = makeRedisPrimary(place, connect, timeoutMillis)
+  const connections = yield* makeConnect(place, timeoutMillis)
+  const run = makeRedisPrimary(place, connections, timeoutMillis)
   const during = makeStoreCall("redis", timeout)
   const memories = new Map<string, Remembered>()
 

@@ -19,6 +19,12 @@ export type Send = (
 export type Connect = (address: string, login: RedisLogin) => Send
 
 /**
+ * Whether a new connection to the address reaches the same server as the open one. If not, the open one is closed, so
+ * that the next call follows the address.
+ */
+export type CheckAddress = (address: string, login: RedisLogin) => Effect.Effect<boolean, Unauthorized | Unavailable>
+
+/**
  * Loaded on demand: a bundler would hoist a static import, and a program for another store would then need the package
  * too.
  */
@@ -39,13 +45,11 @@ export const makeConnect = Effect.fnUntraced(function* ({ family, tls }: RedisPl
   const open = new Map<string, { readonly send: Send; readonly close: () => void }>()
   yield* Effect.addFinalizer(() => Effect.sync(() => open.forEach(({ close }) => close())))
 
-  const connect: Connect = (address, login) => {
-    const known = open.get(address)
-    if (known !== undefined) return known.send
+  const openTo = (address: string, login: RedisLogin, onClose: () => void) => {
     const host = address.slice(0, address.lastIndexOf(":"))
     const endpoint = { host, port: Number(address.slice(host.length + 1)) }
     const settings = { endpoint, ...login, family, tls, timeoutMillis, closesOn: mayBeReplaced }
-    const connection = connectToRedis(Redis, settings, () => open.delete(address))
+    const connection = connectToRedis(Redis, settings, onClose)
     const { client, close } = connection
     const send: Send = (...words) =>
       Effect.suspend(() => {
@@ -54,11 +58,29 @@ export const makeConnect = Effect.fnUntraced(function* ({ family, tls }: RedisPl
       })
     // Every call has a timer. An idle connection must not keep a script alive.
     client.once("connect", () => client.stream.unref())
-    open.set(address, { send, close })
-    return send
+    return { send, close }
   }
-  return connect
+  const connect: Connect = (address, login) => {
+    const known = open.get(address) ?? openTo(address, login, () => open.delete(address))
+    open.set(address, known)
+    return known.send
+  }
+  const checkAddress: CheckAddress = Effect.fnUntraced(function* (address, login) {
+    const known = open.get(address)
+    if (known === undefined) return false
+    const fresh = yield* Effect.acquireRelease(
+      Effect.sync(() => openTo(address, login, () => {})),
+      ({ close }) => Effect.sync(close)
+    )
+    const [before, now] = yield* Effect.forEach([known.send, fresh.send], replicationIdAt, { concurrency: 2 })
+    if (before !== now) known.close()
+    return before === now
+  }, Effect.scoped)
+  return { connect, checkAddress }
 })
+
+const replicationIdAt = (send: Send) =>
+  Effect.map(send("INFO", "replication"), (info) => /master_replid:(\w+)/.exec(String(info))?.[1])
 
 /** The commands of one turn leave in one packet. */
 const gatherWrites = (socket: Writable): void => {

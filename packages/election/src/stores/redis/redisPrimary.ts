@@ -2,8 +2,9 @@
 import { Effect } from "effect"
 
 import { type ProtocolViolation, type Unauthorized, Unavailable } from "../../ConsensusGroups.ts"
+import { batched } from "../batched.ts"
 import { witnessesOfNewServer } from "./core/redisLease.ts"
-import type { Connect } from "./redisConnections.ts"
+import type { CheckAddress, Connect } from "./redisConnections.ts"
 import { makeFindPrimary, type Primary } from "./redisDiscovery.ts"
 import { makeAwaitReplicas } from "./redisReplicas.ts"
 import { leaseScript, type Notes, readReply, type ScriptReply } from "./redisScript.ts"
@@ -27,7 +28,11 @@ interface Answered {
 }
 
 /** A failed call is not repeated, because it may have been done. The next call looks for the primary again. */
-export const makeRedisPrimary = (place: RedisPlace, connect: Connect, timeoutMillis: number) => {
+export const makeRedisPrimary = (
+  place: RedisPlace,
+  { checkAddress, connect }: { readonly connect: Connect; readonly checkAddress: CheckAddress },
+  timeoutMillis: number
+) => {
   const waitMillis = Math.ceil(timeoutMillis / 4)
   const voting = makeWitnesses(place, connect, timeoutMillis - waitMillis)
   const awaitReplicas = makeAwaitReplicas(waitMillis)
@@ -46,6 +51,22 @@ export const makeRedisPrimary = (place: RedisPlace, connect: Connect, timeoutMil
     if (named !== describeVote(at))
       return yield* new Unavailable({ detail: `${at.address}: the primary is now ${named}` })
   })
+
+  /**
+   * A primary whose only replica was promoted does not notice, and keeps its open connections. Without witnesses, the
+   * one sign is that its address leads elsewhere. So once it has had a replica, a write that no replica confirms counts
+   * only if a new connection still reaches it.
+   */
+  let hasHadReplica = false
+  const isStillAt = batched((writes: readonly [string, ...ReadonlyArray<string>]) =>
+    Effect.map(checkAddress(writes[0], place.login), (isSame) => writes.map(() => isSame))
+  )
+  const mustBeAtAddress = (address: string) =>
+    Effect.filterOrFail(
+      isStillAt(address),
+      (isSame) => isSame,
+      () => new Unavailable({ detail: `${address}: the address now leads to another server` })
+    )
 
   const runAt = Effect.fnUntraced(function* (at: Primary, { key, known, words }: Call, importer?: string) {
     const address = importer ?? at.address
@@ -69,7 +90,9 @@ export const makeRedisPrimary = (place: RedisPlace, connect: Connect, timeoutMil
     }
     namedServers.set(address, reply.server)
     const { replicaCount } = reply
-    const replicated = replicaCount === 0 ? Effect.void : awaitReplicas(send, { at, replicaCount })
+    hasHadReplica ||= replicaCount > 0
+    const alone = hasHadReplica && at.witnesses === undefined ? Effect.asVoid(mustBeAtAddress(address)) : Effect.void
+    const replicated = replicaCount === 0 ? alone : awaitReplicas(send, { at, replicaCount })
     const confirm = forgetOnError(Effect.andThen(replicated, mustBeNamed(at, key, "known")))
     return { reply, confirm } satisfies Answered
   })

@@ -6,10 +6,11 @@
  * store. The term is the lease's epoch. It increases and belongs to only one leader, so it is a fencing token. The
  * rules are in `core/leaseContender.ts`.
  *
- * Wall clocks play no part. Provide `layerSuspendClock` if machines may be suspended.
+ * The wall clock is only a floor for epochs, so that they rise also after a restore. Provide `layerSuspendClock` if
+ * machines may be suspended.
  */
 import { checkLayerOptions } from "@coterie/membership/internal/options"
-import { Duration, Effect, Layer, Random, Scope } from "effect"
+import { Clock, Duration, Effect, Layer, Random, Scope } from "effect"
 
 import { Election, type Leadership } from "../../Election.ts"
 import { makeLeadershipNews } from "../../leadership/leadershipNews.ts"
@@ -25,7 +26,7 @@ import {
   leaseLeftMillis,
   overlapLeftMillis
 } from "./core/leaseContenderState.ts"
-import { countLeader } from "./countLeader.ts"
+import { drawSmallTerm, readGrants, recordGrants } from "./leaderNotes.ts"
 import { leaseElectionLoop } from "./leaseElectionMetrics.ts"
 import { makeLeaseElectionNode } from "./leaseElectionNode.ts"
 import { failOverOf, LeaseElectionOptions, type LeaseElectionOptionsInput, timingOf } from "./LeaseElectionOptions.ts"
@@ -58,9 +59,20 @@ const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.T
     remaining: (term) => timeOf(leaseLeftMillis(term)),
     termIsFencingToken: true,
     smallTerm: (term): Effect.Effect<number | undefined> =>
-      countLeader(store, options.name, { holder, epoch: term }, termsAbove),
+      drawSmallTerm(store, options.name, { holder, epoch: term }, termsAbove),
     smallTermAbove: (term, floor): Effect.Effect<number | undefined> =>
-      countLeader(store, options.name, { holder, epoch: term }, Math.max(floor, termsAbove)),
+      drawSmallTerm(store, options.name, { holder, epoch: term }, Math.max(floor, termsAbove)),
+    grants: {
+      earlier: () =>
+        // The leaders below `termsAbove` kept their records elsewhere.
+        Effect.map(readGrants(store, options.name), (earlier) =>
+          earlier?.smallTerm === 0 && termsAbove > 0
+            ? { ...earlier, smallTerm: termsAbove, isComplete: false }
+            : earlier
+        ),
+      record: (epoch, smallTerm, lasting) =>
+        recordGrants(store, options.name, { holder, epoch }, { smallTerm, lasting })
+    },
     overlap: timeOf(overlapLeftMillis),
     // Where writes may be lost, a lease that looks unchanged may have had another holder.
     ...(store.mayLoseWrites !== true && { vacancy: timeOf(vacancyMillis) })
@@ -108,15 +120,14 @@ const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.T
   })
 })
 
-/** Wraps a store so that a takeover succeeds only with an epoch above `floor`. */
+/** Wraps a store so that a takeover succeeds only with an epoch above `floor`, and asks for the time of day in ms. */
 const withEpochsAbove = (store: LeaseStore["Service"], floor: number): LeaseStore["Service"] => {
-  if (floor === 0) return store
   const takeOver = Effect.fnUntraced(function* (name: string, first: TakeOver) {
     const { holder } = first
-    const epochMin = Math.max(first.epochMin, floor + 1)
+    const epochMin = Math.max(first.epochMin, floor + 1, Math.floor(yield* Clock.currentTimeMillis))
     let { from } = first
     for (;;) {
-      const epoch = yield* store.takeOver(name, { ...first, from, epochMin })
+      const epoch = yield* store.takeOver(name, { ...first, from, epochMin, epochsAbove: floor })
       if (epoch === undefined || epoch > floor) return epoch
       // The store chooses epochs itself, and each takeover raises them.
       from = yield* store.read(name)

@@ -34,6 +34,7 @@ const claiming = {
   ),
   claim: Schema.optionalKey(GrantReport)
 }
+const lastingMillis = Schema.optionalKey(millis.check(Schema.isGreaterThanOrEqualTo(0)))
 const refusals = ["booting", "held", "stale", "reserved", "deferred", "closed", "config"] as const
 const Messages = Schema.Array(
   Schema.Union([
@@ -44,6 +45,9 @@ const Messages = Schema.Array(
       config: ElectionConfig,
       run,
       yields: Schema.optionalKey(Schema.Boolean),
+      asksBack: Schema.optionalKey(Schema.Boolean),
+      isSitting: Schema.optionalKey(Schema.Boolean),
+      lastingMillis,
       ...claiming
     }),
     Schema.TaggedStruct("Answer", {
@@ -59,6 +63,8 @@ const Messages = Schema.Array(
       yields: Schema.optionalKey(Schema.Boolean),
       asker: run,
       ...claiming,
+      wasBlank: Schema.optionalKey(Schema.Boolean),
+      lastingMillis,
       waitsFor: Schema.optionalKey(NodeId),
       rival: Schema.optionalKey(run),
       rivalMillis: Schema.optionalKey(millis.check(Schema.isGreaterThanOrEqualTo(0)))

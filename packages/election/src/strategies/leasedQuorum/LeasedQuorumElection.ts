@@ -6,8 +6,9 @@
  * belongs to only one leader, so it is a fencing token. It also increases under the same leader after another node's
  * failed bid; work then restarts with the new token. The rules are in `core/leasedQuorum.ts`.
  *
- * Wall clocks play no part. Provide `layerSuspendClock` if machines may be suspended. Change the members one at a time,
- * by restarts or through `ChangingVoters`. A handover takes three round trips and two disk writes.
+ * The wall clock is only a floor for terms, so that they rise also if the state is lost. Provide `layerSuspendClock` if
+ * machines may be suspended. Change the members one at a time, by restarts or through `ChangingVoters`. A handover
+ * takes three round trips and two disk writes.
  */
 import type { NodeId } from "@coterie/membership"
 import { keepRunning } from "@coterie/membership/internal/keepRunning"
@@ -17,6 +18,7 @@ import { Duration, Effect, Layer, Option, Scope, Stream } from "effect"
 import { Election, TransferRefused } from "../../Election.ts"
 import { quorumSize } from "../../leadership/core/quorumSize.ts"
 import { keepPolling } from "../../leadership/keepPolling.ts"
+import type { EarlierGrants } from "../../leadership/LeaderLease.ts"
 import { makeLeadershipNews } from "../../leadership/leadershipNews.ts"
 import { stepDownAtClose, mustLead, uninterrupted } from "../../leadership/resign.ts"
 import { makeLeaderWork } from "../../leadership/whileLeader.ts"
@@ -24,7 +26,16 @@ import { voteOrFollow } from "../followed/voteOrFollow.ts"
 import { ChangingVoters, type ListedVoters } from "./ChangingVoters.ts"
 import { transferRefusal } from "./core/leasedQuorumHindrance.ts"
 import { explainLeasedQuorum } from "./core/leasedQuorumReasons.ts"
-import { configOf, continuedEpoch, isLeader, leaseLeftMillis, liveMembers } from "./core/leasedQuorumState.ts"
+import {
+  configOf,
+  continuedEpoch,
+  earlierLasting,
+  isLastingStored,
+  isLeader,
+  type LeasedQuorumState,
+  leaseLeftMillis,
+  liveMembers
+} from "./core/leasedQuorumState.ts"
 import { makeLeasedQuorumNode } from "./leasedQuorumNode.ts"
 import {
   failOverOf,
@@ -41,8 +52,9 @@ export const LeasedQuorumElection = {
   /**
    * Takes part in the election until its scope closes. A leader then hands over, which takes as long as running work
    * takes to stop, and at most `lease`. Fails with `PromiseStoreFailed` if the stored promise cannot be read, because
-   * voting without it could elect two leaders. On a node that is not among the voters, it only learns who leads. An
-   * invalid option is a defect (`OptionInvalid`).
+   * voting without it could elect two leaders. A cluster's first election needs all voters. On a node that is not among
+   * them, it only learns who leads. An invalid option is a defect (`OptionInvalid`), and so is a list of voters that
+   * could elect a second leader beside the last one.
    */
   layer: (
     options: LeasedQuorumOptionsInput = {}
@@ -62,6 +74,26 @@ const handlersOf = (node: Node): LeaseHandlers => ({
     return node.config()
   },
   onConfig: (from, config) => node.offer({ _tag: "ConfigHeard", from, config })
+})
+
+/** A voter may have missed the last record, so only the absence of any record is certain. */
+const readLasting = (node: Node, term: number) =>
+  Effect.map(
+    node.query(earlierLasting(term)),
+    (earlier) =>
+      earlier && {
+        smallTerm: earlier.isNone ? 0 : undefined,
+        lasting: Duration.millis(earlier.millis),
+        isComplete: earlier.isNone
+      }
+  )
+
+/** Waits until a quorum has stored the number, or the term is over. To the voters, 0 would mean that no lease ever was. */
+const recordLasting = Effect.fnUntraced(function* (node: Node, term: number, lastingMillis: number) {
+  if (lastingMillis > 0) yield* node.apply({ _tag: "Grants", lastingMillis })
+  const isStored = (state: LeasedQuorumState) => lastingMillis === 0 || isLastingStored(state, term, lastingMillis)
+  yield* node.until((state) => isStored(state) || state.role._tag !== "Holder" || state.role.epoch !== term)
+  return (yield* node.query(isStored)) || undefined
 })
 
 /** Gives the node each later list of voters, until the scope closes. */
@@ -100,6 +132,11 @@ const vote = Effect.fnUntraced(function* (options: typeof LeasedQuorumOptions.Ty
     termIsFencingToken: true,
     continues: (term): Effect.Effect<number | undefined> => node.query(continuedEpoch(term)),
     smallTerm: Effect.succeed,
+    grants: {
+      earlier: (term): Effect.Effect<EarlierGrants | undefined> => readLasting(node, term),
+      record: (term, _, lasting): Effect.Effect<true | undefined> =>
+        recordLasting(node, term, Duration.toMillis(lasting))
+    },
     voters: (term): ListedVoters | undefined => node.votersOf(term)
   })
   const node = yield* makeLeasedQuorumNode(timingOf(options, transport), {

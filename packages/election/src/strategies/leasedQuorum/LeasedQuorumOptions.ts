@@ -13,11 +13,7 @@ import type { LeasedQuorumTiming } from "./core/leasedQuorumState.ts"
  * other.
  */
 export const LeasedQuorumOptions = Schema.Struct({
-  /**
-   * How long a vote is valid: 500 ms to 1 day, and longer than the heartbeat interval plus `guard`. If you shorten it,
-   * a network cut during that deploy can cause two leaders, unless each node stays down for the old lease. Default 4
-   * s.
-   */
+  /** How long a vote is valid: 500 ms to 1 day, and longer than the heartbeat interval plus `guard`. Default 4 s. */
   lease: duration(4000),
   /**
    * How long before its votes expire a leader stops. At least `lease` × 2 × `drift` / (1 + `drift`). Default 5 % of

@@ -6,6 +6,8 @@
  */
 import { Context, Effect, Layer, Ref, Schema } from "effect"
 
+import type { VotedUnder } from "./core/votedUnder.ts"
+
 /** The promise could not be read or written; without it the node must not vote. */
 export class PromiseStoreFailed extends Schema.TaggedError<PromiseStoreFailed>()("PromiseStoreFailed", {
   operation: Schema.Literals(["load", "save"]),
@@ -26,16 +28,18 @@ export class PromiseStore extends Context.Service<
      * second vote.
      */
     readonly load: Effect.Effect<number, PromiseStoreFailed>
-    /** Saves an epoch, unless the saved one is higher. */
-    save(promised: number): Effect.Effect<void, PromiseStoreFailed>
+    /** Saves an epoch, unless the saved one is higher. A store with `loadVoted` saves `voted` in the same step. */
+    save(promised: number, voted?: VotedUnder): Effect.Effect<void, PromiseStoreFailed>
+    /**
+     * The settings that were saved last, if any. Without it, a node neither refuses an unsafe list of voters nor waits
+     * out a longer lease.
+     */
+    readonly loadVoted?: Effect.Effect<VotedUnder | undefined, PromiseStoreFailed>
     /** Whether the promise is still there after a restart. Default false. */
     readonly survivesRestarts?: boolean
   }
 >()("@coterie/election/PromiseStore") {
-  /**
-   * For tests and demos only. The promise is lost when the process ends, so a restarted node may vote for two leaders
-   * at once.
-   */
+  /** For tests and demos only. The promise is lost when the process ends. */
   static readonly layerMemory: Layer.Layer<PromiseStore> = Layer.effect(
     PromiseStore,
     Effect.map(Ref.make(0), (ref) => ({
@@ -46,3 +50,10 @@ export class PromiseStore extends Context.Service<
 }
 
 export const PromisedEpoch = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0))
+
+export const StoredSettings = Schema.Struct({
+  voters: Schema.Array(Schema.String),
+  leaseMillis: Schema.Finite,
+  listVersion: Schema.Int,
+  lastingMillis: Schema.optional(Schema.Finite)
+})

@@ -1,13 +1,16 @@
 /** One node of a leased quorum: drives the core, saves its promises and sends its messages. */
 import type { Undated } from "@coterie/membership/internal/core/Undated"
+import { OptionInvalid } from "@coterie/membership/internal/options"
 import { Clock, Effect, Option, Random } from "effect"
 
 import type { Leadership } from "../../Election.ts"
+import { clockTerm } from "../../leadership/core/clockTerm.ts"
 import { driveCore, leaseClock } from "../../leadership/driveCore.ts"
 import { makeLeadershipReader } from "../../leadership/leadershipNews.ts"
 import { ChangingVoters, type ListedVoters } from "./ChangingVoters.ts"
 import { runName } from "./core/incarnations.ts"
 import { startLeasedQuorum, stepLeasedQuorum } from "./core/leasedQuorum.ts"
+import { sayAwaited } from "./core/leasedQuorumReasons.ts"
 import {
   knownLeader,
   type LeasedQuorumEffect,
@@ -16,6 +19,7 @@ import {
   type LeasedQuorumTiming
 } from "./core/leasedQuorumState.ts"
 import { restsUntilMillis } from "./core/leaseRest.ts"
+import { mayElectApart, type VotedUnder } from "./core/votedUnder.ts"
 import { countMissedEvent, countSaveFailure, reportLease, reportStart } from "./leaseMetrics.ts"
 import { LeaseTransport } from "./LeaseTransport.ts"
 import { PromiseStore, PromiseStoreFailed } from "./PromiseStore.ts"
@@ -38,15 +42,32 @@ const waitingMax = 256
 const firstState = Effect.fnUntraced(function* (timing: LeasedQuorumTiming) {
   const { members, self } = yield* LeaseTransport
   const listed = Option.getOrUndefined(yield* Effect.serviceOption(ChangingVoters))?.current()
-  return startLeasedQuorum({
+  const store = yield* PromiseStore
+  const voted = yield* store.loadVoted ?? Effect.undefined
+  const state = startLeasedQuorum({
     self,
     members: listed?.ids ?? members,
     listVersion: listed?.version ?? 0,
     timing,
-    promised: yield* (yield* PromiseStore).load,
+    promised: yield* store.load,
+    voted,
     nowMillis: yield* yield* leaseClock,
     run: runName(yield* Clock.currentTimeMillis, yield* Random.next)
   })
+  if (voted === undefined || !mayElectApart(voted, { voters: state.members, listVersion: state.listVersion }))
+    return state
+  const detail = `${self} last voted among ${voted.voters.join(", ")}, and these voters and ${state.members.join(", ")} could each elect a leader. Add or remove only one voter in each deploy, or stop all old voters and delete their state files`
+  return yield* Effect.die(new OptionInvalid({ of: "LeasedQuorumElection", option: "voters", detail }))
+})
+
+/** Logs whom a voter without a promise is waiting for, once that has lasted for a lease. */
+const warnWhileUnsure = Effect.fnUntraced(function* (current: () => LeasedQuorumState) {
+  for (let pauseMillis = current().timing.leaseMillis; ; pauseMillis = 60_000) {
+    yield* Effect.sleep(pauseMillis)
+    const { acceptor, awaited, self } = current()
+    if (!acceptor.isUnsure) return
+    yield* Effect.logWarning(`this node ${sayAwaited(current())}`, { event: "election.first", self, awaited })
+  }
 })
 
 export const makeLeasedQuorumNode = Effect.fnUntraced(function* (timing: LeasedQuorumTiming, owner: LeasedQuorumOwner) {
@@ -65,9 +86,9 @@ export const makeLeasedQuorumNode = Effect.fnUntraced(function* (timing: LeasedQ
   /** The new state takes effect only after its promise is on disk. A step whose promise cannot be saved is discarded. */
   const take = Effect.fnUntraced(function* (event: UndatedEvent, nowMillis: number) {
     const moment = event._tag === "Poll" ? { ...event, nowMillis, random: yield* Random.next } : { ...event, nowMillis }
-    const [next, effects] = stepLeasedQuorum(state, moment)
-    const promise = effects.find(({ _tag }) => _tag === "Persist")
-    if (promise?._tag === "Persist") yield* saveIn(store, promise.promised)
+    const [next, effects] = stepLeasedQuorum(state, moment, clockTerm(yield* Clock.currentTimeMillis))
+    const promise = effects.findLast(({ _tag }) => _tag === "Persist")
+    if (promise?._tag === "Persist") yield* saveIn(store, promise)
     state = next
     for (const effect of effects)
       if (effect._tag === "Lead")
@@ -97,10 +118,13 @@ export const makeLeasedQuorumNode = Effect.fnUntraced(function* (timing: LeasedQ
   const unlessOverloaded = makeAdmission()
 
   yield* announce
+  if (state.acceptor.isUnsure) yield* Effect.forkScoped(warnWhileUnsure(() => state))
   return {
     apply,
     /** Applies an event from the network. It is dropped, as any message may be, when too many are waiting. */
     offer: (event: UndatedEvent): Effect.Effect<void> => unlessOverloaded(apply(event)),
+    /** Returns once the state meets the condition. */
+    until: (isMet: (state: LeasedQuorumState) => boolean) => driver.until(() => isMet(state)),
     poll: apply({ _tag: "Poll" }),
     restsUntilMillis: () => restEndMillis,
     config: () => state.config,
@@ -114,8 +138,11 @@ export const makeLeasedQuorumNode = Effect.fnUntraced(function* (timing: LeasedQ
 })
 
 /** Turns a defect of the store into a failed save, so that it does not end the node's polling. */
-const saveIn = (store: PromiseStore["Service"], promised: number) =>
-  Effect.suspend(() => store.save(promised)).pipe(
+const saveIn = (
+  store: PromiseStore["Service"],
+  { promised, voted }: { readonly promised: number; readonly voted: VotedUnder }
+) =>
+  Effect.suspend(() => store.save(promised, voted)).pipe(
     Effect.catchDefect((cause) =>
       Effect.fail(new PromiseStoreFailed({ operation: "save", location: "a store that died", cause }))
     )

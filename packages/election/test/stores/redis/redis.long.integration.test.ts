@@ -329,6 +329,34 @@ describe.skipIf(!requireEngine("redis", "a store in one Redis").available)("a st
     }).pipe(Effect.scoped)
   )
 
+  it.live("refuses a renewal at a primary whose address has gone to its only replica", () =>
+    Effect.gen(function* () {
+      const [old, next] = [yield* start("repl-diskless-sync-delay 0"), yield* start()]
+      let target = old
+      const [port] = yield* Effect.promise(() => freePorts(1))
+      const forward = (client) =>
+        pipeline(client, connect(Number(new URL(target.url).port), "127.0.0.1"), client, () => {})
+      yield* Effect.acquireRelease(
+        Effect.sync(() => createServer(forward).listen(port, "127.0.0.1")),
+        (server) => Effect.sync(() => server.close())
+      )
+      const replicasAre = (state: RegExp) =>
+        old.servers[0].command("INFO", "replication").pipe(
+          Effect.filterOrFail((info) => state.test(String(info))),
+          Effect.retry(often)
+        )
+      yield* next.servers[0].command("REPLICAOF", "127.0.0.1", new URL(old.url).port)
+      yield* replicasAre(/state=online/)
+      const store = yield* open(`redis://127.0.0.1:${port}`)
+      const by = yield* take(store, "promoted", "a", 60_000)
+      yield* next.servers[0].command("REPLICAOF", "NO", "ONE")
+      yield* replicasAre(/connected_slaves:0/)
+      assert.isTrue(yield* store.renew("promoted", by), "a replica that is only serviced stops no leader")
+      target = next
+      assert.include((yield* Effect.flip(store.renew("promoted", by))).message, "now leads to another server")
+    }).pipe(Effect.scoped)
+  )
+
   it.live("resolves a name to the IP version that the URL chooses", () =>
     Effect.gen(function* () {
       const url = (yield* start()).url.replace("127.0.0.1", "redis.test")

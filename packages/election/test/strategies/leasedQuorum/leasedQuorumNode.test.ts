@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber, FiberSet, Latch, Layer } from "effect"
+import { TestClock } from "effect/testing"
 
 import { LeaseTransport, PromiseStore } from "../../../src/index.ts"
 import { configOf } from "../../../src/strategies/leasedQuorum/core/leasedQuorumState.ts"
@@ -32,7 +33,7 @@ const nodeB = Effect.gen(function* () {
     attach: () => Effect.void
   } as LeaseTransport["Service"])
   const store = Layer.succeed(PromiseStore, {
-    load: Effect.succeed(0),
+    load: Effect.succeed(1),
     save: (promised) =>
       Effect.andThen(
         disk.await,
@@ -43,6 +44,7 @@ const nodeB = Effect.gen(function* () {
     announce: () => Effect.void,
     stopWork: () => Effect.void
   }).pipe(Effect.provide([transport, store]))
+  yield* TestClock.adjust("5 seconds")
   return { node, log, disk }
 })
 
@@ -51,14 +53,14 @@ describe("a node of a leased quorum", () => {
     Effect.gen(function* () {
       const { disk, log, node } = yield* nodeB
       yield* disk.close
-      const first = yield* Effect.forkChild(node.offer({ _tag: "Received", from: "a", message: bid(1) }))
-      const second = yield* Effect.forkChild(node.offer({ _tag: "Received", from: "c", message: bid(2) }))
+      const first = yield* Effect.forkChild(node.offer({ _tag: "Received", from: "a", message: bid(2) }))
+      const second = yield* Effect.forkChild(node.offer({ _tag: "Received", from: "c", message: bid(3) }))
       yield* Effect.yieldNow
       assert.deepStrictEqual(log, [])
       yield* disk.open
       yield* Fiber.join(first)
       yield* Fiber.join(second)
-      assert.deepStrictEqual(log, ["saved 1", "a granted", "c held"])
+      assert.deepStrictEqual(log, ["saved 2", "a granted", "c held"])
     })
   )
 
@@ -70,7 +72,7 @@ describe("a node of a leased quorum", () => {
         const before = yield* counted("election_lease_events_missed_total", {})
         yield* disk.close
         const asking = yield* FiberSet.make()
-        const ask = FiberSet.run(asking, node.offer({ _tag: "Received", from: "a", message: bid(1) }))
+        const ask = FiberSet.run(asking, node.offer({ _tag: "Received", from: "a", message: bid(2) }))
         for (let event = 0; event < 300; event++) yield* ask
         yield* Effect.yieldNow
         assert.strictEqual((yield* counted("election_lease_events_missed_total", {})) - before, 300 - 256)
@@ -78,7 +80,7 @@ describe("a node of a leased quorum", () => {
         yield* disk.open
         yield* FiberSet.awaitEmpty(asking)
         yield* Fiber.interrupt(one)
-        yield* node.offer({ _tag: "Received", from: "a", message: bid(1) })
+        yield* node.offer({ _tag: "Received", from: "a", message: bid(2) })
         assert.strictEqual((yield* counted("election_lease_events_missed_total", {})) - before, 300 - 256)
       })
   )

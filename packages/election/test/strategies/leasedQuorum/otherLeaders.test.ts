@@ -41,6 +41,7 @@ it.effect("a quorum of a longer list waits for the leader of the old list, and s
       )
     }
     const old = yield* Effect.forEach(["a", "b"], node("abc"))
+    yield* Effect.scoped(Effect.flatMap(node("abc")("c"), () => leadersDuring(old, 5)))
     assert.deepStrictEqual(yield* leadersDuring(old, 5), ["a"])
     const grown = yield* Effect.forEach(["c", "d", "e"], node("abcde"))
     assert.deepStrictEqual(yield* leadersDuring([...old, ...grown], 20), ["a"])
@@ -77,7 +78,7 @@ it.effect("over SWIM, new voters wait for a leader that does not list them", () 
   })
 )
 
-it.effect("the limit: a majority that exchanges no lease messages with the other leader elects alone", () =>
+it.effect("two new voters elect nobody beside a leader with which they exchange no lease messages", () =>
   Effect.gen(function* () {
     const network = yield* makeMemoryNetwork
     const node = (ids: string) => (self: string) => {
@@ -90,9 +91,6 @@ it.effect("the limit: a majority that exchanges no lease messages with the other
     const all = [...old, ...(yield* Effect.forEach(["a", "b"], node("abc")))]
     yield* leadersDuring(all, 30)
     const leading = yield* Effect.filter(all, ({ isLeader }) => isLeader)
-    assert.deepStrictEqual(yield* Effect.forEach(leading, ({ leadership }) => leadership), [
-      { leader: "c", term: 1 },
-      { leader: "a", term: 1 }
-    ])
+    assert.deepStrictEqual(yield* Effect.forEach(leading, ({ leadership }) => leadership), [{ leader: "c", term: 1 }])
   })
 )

@@ -75,7 +75,9 @@ describe("the voter with the smallest id", () => {
 
   it.effect("waits 2 minutes after its return, and anew after each gap", () =>
     withVoters(function* ({ crash, start, watch }) {
-      yield* Effect.forEach(["b", "c"], start)
+      yield* Effect.forEach(ids, start)
+      yield* watch(10)
+      yield* crash("a")
       yield* watch(10)
       yield* start("a")
       assert.strictEqual(yield* watch(100), "b")

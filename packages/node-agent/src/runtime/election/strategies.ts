@@ -15,8 +15,8 @@ import {
   watchConfigs
 } from "@coterie/election"
 import { configOf } from "@coterie/election/internal/core/leasedQuorumState"
-import { Heartbeats } from "@coterie/membership"
-import { Duration, Effect, Layer, Stream } from "effect"
+import { Heartbeats, OptionInvalid } from "@coterie/membership"
+import { Cause, Duration, Effect, Layer, Schema, Stream } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
@@ -95,8 +95,17 @@ const leased = (config: RuntimeConfig, floor: number) => {
     Layer.provide(promiseAtLeast(floor)),
     Layer.provide(storedPromise(config)),
     Layer.provide(layerSuspendClock),
-    Layer.catchTag("PromiseStoreFailed", (failure) => Layer.effectContext(damaged(failure)))
+    Layer.catchTag("PromiseStoreFailed", (failure) => Layer.effectContext(damaged(failure))),
+    Layer.catchCause((cause) => Layer.effectContext(explainRefusal(cause)))
   )
+}
+
+/** The election refuses a list of voters that could elect a second leader. */
+const explainRefusal = (cause: Cause.Cause<AgentFailed>): Effect.Effect<never, AgentFailed> => {
+  const defect = Cause.squash(cause)
+  return Schema.is(OptionInvalid)(defect) && defect.option === "voters"
+    ? Effect.fail(new AgentFailed({ key: "election.voters", detail: defect.detail }))
+    : Effect.failCause(cause)
 }
 
 /** The highest term for which this agent has voted. */

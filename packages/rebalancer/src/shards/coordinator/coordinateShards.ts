@@ -19,6 +19,7 @@ import type { Answer, Ask, Renewal } from "../core/messages.ts"
 import { countDropped } from "../model/shardMessages.ts"
 import { coordinatorDeadlineMillis, mayResign, startCoordinator, stepCoordinator } from "./core/coordinator.ts"
 import type { CoordinatorEffect, CoordinatorEvent, CoordinatorState, ShardTiming } from "./core/coordinatorState.ts"
+import { haveAllLeasesEnded } from "./core/freeShards.ts"
 import { reportOwners } from "./ownerMetrics.ts"
 import { takeTerms, type Term } from "./takeTerms.ts"
 
@@ -97,17 +98,22 @@ export const coordinateShards = Effect.fnUntraced(function* (
     perform: (effect) => (latest === undefined ? Effect.void : perform(effect, latest))
   })
 
-  const coordinate = Effect.fnUntraced(function* ({ lease, ...taken }: Term) {
+  const coordinate = Effect.fnUntraced(function* ({ lease, recordRelease, ...taken }: Term) {
     const known = latest !== undefined && isContinuedBy(latest, lease) ? latest.state : undefined
     const state = known ?? startCoordinator({ ...taken, id: yield* drawId, timing }, yield* nowMillis)
     const outranked = yield* Deferred.make<number>()
     latest = { lease, state, outranked, plan: yield* makeSpacePlanner }
     if (known !== undefined) yield* driver.apply({ _tag: "TermRose", term: taken.term })
     isLeading = true
-    yield* Effect.addFinalizer(() => Effect.sync(() => reporting(void (isLeading = false))))
+    yield* Effect.addFinalizer(
+      Effect.fnUntraced(function* () {
+        reporting(void (isLeading = false))
+        if (!Deferred.isDoneUnsafe(outranked) && haveAllLeasesEnded(state, yield* nowMillis)) yield* recordRelease
+      })
+    )
     return yield* Effect.raceFirst(Deferred.await(outranked), watch(driver.apply))
   })
-  yield* Effect.forkScoped(takeTerms(coordinate))
+  yield* Effect.forkScoped(takeTerms(timing.leaseMillis, coordinate))
 
   return {
     renew: Effect.fnUntraced(function* (from, renewal) {

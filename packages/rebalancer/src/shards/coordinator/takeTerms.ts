@@ -4,27 +4,31 @@
  *
  * A leader that the store has forgotten may not know yet, and still give out leases. Its successor starts only when
  * that is over.
+ *
+ * A coordinator records how long its leases last before it gives one out, and its successor waits for that long. So a
+ * deploy may shorten the lease, and after an orderly stop nobody waits.
  */
-import { Election, LeaderLease, LeadershipLost } from "@coterie/election"
+import { type EarlierGrants, Election, LeaderLease, LeadershipLost } from "@coterie/election"
 import { leaseClock } from "@coterie/election/internal/driveCore"
+import { closingTimeout } from "@coterie/membership/internal/closingTimeout"
 import { keepRunning } from "@coterie/membership/internal/keepRunning"
 import { Duration, Effect, Schema, type Scope } from "effect"
 
+import type { CoordinatorOptions } from "./core/coordinatorState.ts"
+
 /** A term in which this node coordinates. */
-export interface Term {
-  readonly term: number
+export interface Term extends Pick<CoordinatorOptions, "term" | "earlierMillis" | "recordedTerm" | "vacancyMillis"> {
   readonly lease: LeaderLease["Service"]
-  /** False only for the first term of an election whose state survives restarts. */
-  readonly hasPredecessor: boolean
-  /** How long no node has coordinated. */
-  readonly vacancyMillis: number
+  /** Tells the next coordinator that every lease has ended, so that it need not wait. */
+  readonly recordRelease: Effect.Effect<void>
 }
 
 /**
- * Runs `coordinate` whenever this node leads. When `coordinate` returns the term of a host that outranks it, it runs
- * again with a higher term.
+ * Runs `coordinate` whenever this node leads, with leases that last `leaseMillis`. When `coordinate` returns the term
+ * of a host that obeys a forgotten coordinator, it runs again with a higher term.
  */
 export const takeTerms = Effect.fnUntraced(function* (
+  leaseMillis: number,
   coordinate: (term: Term) => Effect.Effect<number, never, Scope.Scope>
 ) {
   const election = yield* Election
@@ -45,13 +49,29 @@ export const takeTerms = Effect.fnUntraced(function* (
     const isLong = Duration.isGreaterThan(overlap, election.failOver ?? Duration.zero)
     if ((highest > 0 || isLong) && Duration.isPositive(overlap))
       yield* Effect.logWarning(forgotten, { highest, waitMillis: Math.ceil(Duration.toMillis(overlap)) })
-    for (;;) {
+    for (let isOutranked = false; ;) {
+      const earlier = yield* lease.grants?.earlier ?? Effect.succeed(unknownGrants)
+      const isComplete =
+        earlier.isComplete && !isOutranked && election.survivesRestarts === true && highest <= (earlier.smallTerm ?? 0)
+      const earlierMillis = Math.max(Duration.toMillis(earlier.lasting), isComplete ? 0 : leaseMillis)
+      const recordedTerm = earlier.smallTerm === undefined ? undefined : Math.max(earlier.smallTerm, highest)
       const term = yield* drawTerm(lease, highest)
       highest = term
-      const hasPredecessor = !(term === 1 && election.survivesRestarts === true)
+      const record = (millis: number) => lease.grants?.record(term, Duration.millis(millis)) ?? Effect.void
+      yield* record(Math.max(earlierMillis, leaseMillis))
       const leftMillis = wonAtMillis + Duration.toMillis(overlap) - (yield* nowMillis)
-      if (hasPredecessor && leftMillis > 0) yield* Effect.sleep(leftMillis)
-      highest = yield* Effect.scoped(coordinate({ term, lease, hasPredecessor, vacancyMillis }))
+      if (earlierMillis > 0 && leftMillis > 0) yield* Effect.sleep(leftMillis)
+      const recordRelease = Effect.asVoid(closingTimeout(releaseTimeout)(Effect.ignore(record(0))))
+      const outranking = yield* Effect.raceFirst(
+        Effect.scoped(coordinate({ term, lease, earlierMillis, recordedTerm, vacancyMillis, recordRelease })),
+        // Once the longer leases of earlier coordinators have ended, a successor need not wait for them.
+        Effect.andThen(
+          earlierMillis > leaseMillis ? Effect.delay(record(leaseMillis), earlierMillis) : Effect.void,
+          Effect.never
+        )
+      )
+      highest = Math.max(term, outranking)
+      isOutranked = true
       // A host that outranks a leader who has been replaced is no news.
       yield* lease.check
       yield* Effect.logWarning(forgotten, { highest })
@@ -63,6 +83,11 @@ export const takeTerms = Effect.fnUntraced(function* (
     .whileLeader(lead)
     .pipe(Effect.retry({ while: isLost }), keepRunning("shards", undefined, "1 second"))
 })
+
+const unknownGrants: EarlierGrants = { smallTerm: undefined, lasting: Duration.zero, isComplete: false }
+
+/** The record only saves the successor a wait, so it must not hold up a stop. */
+const releaseTimeout = Duration.millis(500)
 
 const forgotten =
   "an earlier coordinator of shards was forgotten, as after a restore of the database; this process waits out its leases and continues with higher tokens"

@@ -9,10 +9,7 @@ export interface ShardTiming {
   readonly intervalMillis: number
   /** How long a lease lasts from the renewal that asked for it. */
   readonly leaseMillis: number
-  /**
-   * How long the coordinator waits before it takes a silent host's shards: at least any lease that is still given out
-   * somewhere.
-   */
+  /** How long the coordinator waits before it takes a silent host's shards: at least the lease. */
   readonly waitMillis: number
 }
 
@@ -22,27 +19,12 @@ export interface TimingOptions {
   readonly intervalMillis: number
   /** The longest time without a leader after one died, as the election tells. */
   readonly failOverMillis: number
-  /** Default: the failover and two intervals. */
-  readonly leaseMillis?: number | undefined
-  /** Default: the lease. Longer only while a rolling restart changes the lease. */
-  readonly waitMillis?: number | undefined
 }
 
-/** The timing, or a sentence on what is wrong with it. */
-export const shardTiming = ({
-  failOverMillis,
-  intervalMillis,
-  leaseMillis = failOverMillis + 2 * intervalMillis,
-  waitMillis = leaseMillis
-}: TimingOptions): ShardTiming | string => {
-  const leaseMin = failOverMillis + 2 * intervalMillis
-  if (leaseMillis < leaseMin) {
-    return `a lease of ${leaseMillis} ms is too short: the death of the coordinator would stop every shard. The election needs up to ${failOverMillis} ms to replace it and hosts renew every ${intervalMillis} ms, so the lease must be at least ${leaseMin} ms`
-  }
-  if (waitMillis < leaseMillis) {
-    return `a wait of ${waitMillis} ms is shorter than the lease of ${leaseMillis} ms: a shard could run in two processes`
-  }
-  return { intervalMillis, leaseMillis, waitMillis }
+/** A lease outlasts the failover of the election and a renewal on each side of it. */
+export const shardTiming = ({ failOverMillis, intervalMillis }: TimingOptions): ShardTiming => {
+  const leaseMillis = failOverMillis + 2 * intervalMillis
+  return { intervalMillis, leaseMillis, waitMillis: leaseMillis }
 }
 
 /** When a lease ends on its host's clock: earlier than on any other clock that runs as much faster as clocks may. */

@@ -1,5 +1,5 @@
 /** The options of shards: one schema holds the defaults and the ranges. */
-import { duration, Time, timeProblem, withDefault } from "@coterie/membership/internal/options"
+import { duration, timeProblem, withDefault } from "@coterie/membership/internal/options"
 import { Schema } from "effect"
 
 /** What the shards are called, and how many there are. */
@@ -63,11 +63,6 @@ export const ShardsOptions = Schema.Struct({
    * election's failover time plus two intervals. Default 1 s.
    */
   interval: duration("1 second"),
-  /**
-   * How long an unreachable process keeps its shards. Before you change the length of the leases, restart all processes
-   * with `wait` set to the longer length. Default: the length of a lease.
-   */
-  wait: Schema.optionalKey(Time),
   /**
    * With `state`: how many other processes keep a copy of each shard, 0 to 10. The largest number among the processes
    * counts. Default 0.

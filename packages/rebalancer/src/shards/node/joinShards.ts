@@ -27,7 +27,7 @@ export const joinShards = Effect.fnUntraced(function* <State, R, R2>(
   const election = yield* Election
   const timing = yield* timingOf(options)
   const node = yield* nodeShards(timing)
-  if (node.timing.leaseMillis !== timing.leaseMillis || node.timing.waitMillis !== timing.waitMillis)
+  if (node.timing.leaseMillis !== timing.leaseMillis)
     yield* Effect.logWarning(
       `the coordinator ignores the interval and wait of the shards ${name}, because it uses those of the first Shards or ShardDirectory in this process. Give them all the same values, or start these shards first`
     )

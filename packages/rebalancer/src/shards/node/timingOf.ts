@@ -9,11 +9,8 @@ import type { ShardsOptions } from "../model/ShardsOptions.ts"
 /** How long an election may take that does not say so. */
 const unknownFailOver = Duration.seconds(30)
 
-/**
- * The timing that a coordinator here gives out. An election without fencing tokens, and a `wait` that is too short, are
- * defects: `OptionInvalid`.
- */
-export const timingOf = Effect.fnUntraced(function* ({ interval, wait }: Pick<ShardsOptions, "interval" | "wait">) {
+/** The timing that a coordinator here gives out. An election without fencing tokens is a defect: `OptionInvalid`. */
+export const timingOf = Effect.fnUntraced(function* ({ interval }: Pick<ShardsOptions, "interval">) {
   const { failOver = unknownFailOver, termsFence } = yield* Election
   if (!termsFence)
     return yield* Effect.die(
@@ -24,11 +21,5 @@ export const timingOf = Effect.fnUntraced(function* ({ interval, wait }: Pick<Sh
           "needs an election with fencing tokens, LeasedQuorumElection or LeaseElection: without them, a shard could run in two processes"
       })
     )
-  const timing = shardTiming({
-    intervalMillis: Duration.toMillis(interval),
-    failOverMillis: Duration.toMillis(failOver),
-    waitMillis: wait && Duration.toMillis(wait)
-  })
-  if (typeof timing !== "string") return timing
-  return yield* Effect.die(new OptionInvalid({ of: "Shards", option: "wait", detail: timing }))
+  return shardTiming({ intervalMillis: Duration.toMillis(interval), failOverMillis: Duration.toMillis(failOver) })
 })

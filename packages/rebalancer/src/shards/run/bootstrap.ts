@@ -131,8 +131,7 @@ export const clusterProblem = (options: ClusterPlace) => {
   if (problem !== undefined) return problem
   const { host, store, storeOutage } = options
   if (store === undefined) {
-    const needsStore = (["storeOutage", "previousShards"] as const).find((option) => option in options)
-    if (needsStore !== undefined) return { path: [needsStore], issue: `${needsStore} is for a store, not for peers` }
+    if (storeOutage !== undefined) return { path: ["storeOutage"], issue: "storeOutage is for a store, not for peers" }
     const misplaced = (["port", "advertise", "sealed"] as const).find((option) => option in options)
     return (
       misplaced && {

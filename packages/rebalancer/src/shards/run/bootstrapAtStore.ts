@@ -72,7 +72,9 @@ export const bootstrapAtStore = (options: StoreBootstrap) =>
             Effect.map(waitForName(lease), ({ mayTake }) => ({
               ...store,
               takeOver: (name, claim) =>
-                Effect.flatMap(mayTake(claim.epochMin), (may) => (may ? takeOver(name, claim) : Effect.undefined))
+                Effect.flatMap(mayTake(claim.from?.epoch ?? 0), (may) =>
+                  may ? takeOver(name, claim) : Effect.undefined
+                )
             }))
           )
         )

@@ -34,8 +34,9 @@ export const agreeOnCount = (store: LeaseStore["Service"], cluster: string, kind
 const waits = "these shards cannot start until the store has confirmed their number"
 
 /**
- * Replaces the previous number, and writes the number back whenever the store has lost it. Run it only once a
- * coordinator has accepted the number, or a process that the others refuse would lock them out at their next start.
+ * Replaces the previous number, and writes the number back whenever the store has lost it, also if a process with
+ * another number was quicker. Run it only once a coordinator has accepted the number, or a process that the others
+ * refuse would lock them out at their next start.
  */
 export const keepCount = (
   store: LeaseStore["Service"],
@@ -43,9 +44,7 @@ export const keepCount = (
   kind: ShardCount,
   every: Duration.Duration
 ): Effect.Effect<unknown> =>
-  agree(store, recordOf(cluster, kind), (stored) =>
-    stored === undefined || Number(stored) === kind.previousShards ? String(kind.shards) : stored
-  ).pipe(
+  agree(store, recordOf(cluster, kind), () => String(kind.shards)).pipe(
     // The election reports problems with the store.
     Effect.ignore,
     Effect.repeat(Schedule.spaced(every))

@@ -5,7 +5,7 @@
 import { Election, LeaderLease, LeaseStore, type LeaseStoreError } from "@coterie/election"
 import { keepRunning } from "@coterie/membership/internal/keepRunning"
 import { OptionInvalid } from "@coterie/membership/internal/options"
-import { Effect, Layer, Option, Schedule } from "effect"
+import { Effect, Layer, Option } from "effect"
 
 import { ClusterShards } from "../node/clusterShards.ts"
 
@@ -29,8 +29,8 @@ export const checkShardCount = (
   })
 
 /** The refusal of a number other than the stored one. */
-export const otherCount = ({ name, shards }: ShardCount, stored: string): OptionInvalid => {
-  const detail = `shards is ${shards}, but the store remembers ${stored} shards of ${name}, and keys would map to other shards. Set shards: ${stored}. To change the number, stop all processes, move your data, and start them with previousShards: ${stored}`
+export const otherCount = ({ name, shards }: ShardCount, stored: string, keeper = "the store"): OptionInvalid => {
+  const detail = `shards is ${shards}, but ${keeper} remembers ${stored} shards of ${name}, and keys would map to other shards. Set shards: ${stored}. To change the number, stop all processes, move your data, and start them with previousShards: ${stored}`
   return new OptionInvalid({ of: "runShards", option: "shards", detail })
 }
 
@@ -42,8 +42,8 @@ export const rememberShardCount = ({ name, shards }: ShardCount): Layer.Layer<ne
   Layer.effectDiscard(
     Effect.gen(function* () {
       const store = Option.getOrUndefined(yield* Effect.serviceOption(LeaseStore))
-      const notes = store?.notes
-      if (store === undefined || notes === undefined) return
+      if (store === undefined) return
+      const { notes } = store
       const election = yield* Election
       const { accepted } = yield* ClusterShards
 
@@ -62,8 +62,9 @@ export const rememberShardCount = ({ name, shards }: ShardCount): Layer.Layer<ne
       // The election reports problems with the store.
       const whileLeading = write.pipe(
         Effect.orElseSucceed(() => false),
-        Effect.repeat({ until: (isStored) => isStored, schedule: Schedule.spaced("1 second") }),
-        Effect.andThen(Effect.never)
+        // The store may lose the note, and keep the lease.
+        Effect.flatMap((isStored) => Effect.sleep(isStored ? "10 seconds" : "1 second")),
+        Effect.forever
       )
       yield* accepted.pipe(
         Effect.andThen(Effect.forever(Effect.ignore(election.whileLeader(whileLeading)))),

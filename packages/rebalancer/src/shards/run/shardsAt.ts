@@ -8,6 +8,7 @@ import { ClusterShards } from "../node/clusterShards.ts"
 import { ShardDirectory } from "../node/ShardDirectory.ts"
 import type { ShardCode } from "../standbys/hostWork.ts"
 import { bootstrap, type BootstrapFailure, intervalOf, type RunOptions } from "./bootstrap.ts"
+import { checkPeersCount, storePeersCount } from "./peersCount.ts"
 import { serveOps } from "./serveOps.ts"
 import { followReadiness, serveProbes } from "./serveProbes.ts"
 import { rememberShardCount } from "./shardCount.ts"
@@ -29,7 +30,17 @@ export const shardsAt = <State>(
       if (options.probes !== undefined) yield* serveProbes(options, yield* followReadiness(yield* ClusterShards))
     })
   )
-  return Layer.provideMerge(Layer.mergeAll(asked, probed, rememberShardCount(options)), running).pipe(
-    Layer.provideMerge(bootstrap("runShards", options, options))
+  const { stateFile } = options
+  const counted =
+    stateFile === undefined
+      ? rememberShardCount(options)
+      : Layer.effectDiscard(
+          ClusterShards.use(({ accepted }) =>
+            Effect.forkScoped(Effect.andThen(accepted, storePeersCount(stateFile, options)))
+          )
+        )
+  return Layer.provideMerge(Layer.mergeAll(asked, probed, counted), running).pipe(
+    Layer.provideMerge(bootstrap("runShards", options, options)),
+    Layer.provide(stateFile === undefined ? Layer.empty : Layer.effectDiscard(checkPeersCount(stateFile, options)))
   )
 }

@@ -36,7 +36,7 @@ export const withStandAside = (
   const takeOver: LeaseStore["Service"]["takeOver"] = Effect.fnUntraced(function* (name, claim) {
     if (isAside) {
       const nowMillis = yield* monotonicMillis
-      if (free?.epoch !== claim.epochMin) free = { epoch: claim.epochMin, sinceMillis: nowMillis }
+      if (free?.epoch !== (claim.from?.epoch ?? 0)) free = { epoch: claim.from?.epoch ?? 0, sinceMillis: nowMillis }
       if (nowMillis - free.sinceMillis < Duration.toMillis(lease) / 4) return undefined
     }
     return yield* store.takeOver(name, claim)

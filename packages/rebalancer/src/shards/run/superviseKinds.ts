@@ -10,6 +10,7 @@ import { nodeShards } from "../node/nodeShards.ts"
 import { timingOf } from "../node/timingOf.ts"
 import { type ClusterPlace, intervalOf, leaseOf } from "./bootstrap.ts"
 import { agreeOnCount, keepCount } from "./kindCount.ts"
+import { checkPeersCount, storePeersCount } from "./peersCount.ts"
 import { followReadiness, serveProbes } from "./serveProbes.ts"
 import type { ShardCount } from "./shardCount.ts"
 import { standAside } from "./standAside.ts"
@@ -46,11 +47,14 @@ export const superviseKinds = Effect.fnUntraced(function* (options: ClusterPlace
     )
     yield* resumeIfStaying
     if (store !== undefined) yield* agreeOnCount(store, options.name, count).pipe(Effect.catch(refuseOption))
+    const { stateFile } = options
+    if (stateFile !== undefined)
+      yield* checkPeersCount(stateFile, count).pipe(Effect.catchTag("OptionInvalid", refuseOption), Effect.orDie)
     return {
       joined: Effect.fnUntraced(function* (joined: JoinedKind) {
         kind.isReady = yield* followReadiness(joined)
-        if (store === undefined) return
-        const keep = keepCount(store, options.name, count, leaseOf(options))
+        const inFile = stateFile === undefined ? Effect.void : storePeersCount(stateFile, count)
+        const keep = store === undefined ? inFile : keepCount(store, options.name, count, leaseOf(options))
         yield* joined.accepted.pipe(Effect.andThen(keep), keepRunning("shards"), Effect.forkScoped)
       }),
       beforeLeaving: Effect.andThen(

@@ -8,7 +8,7 @@ import { Duration, Effect, Schedule } from "effect"
 
 /**
  * While another process has this one's name, tries to join every second, until the scope closes. `mayTake` says whether
- * it may claim an epoch now.
+ * it may now take the lease after this epoch.
  */
 export const waitForName = Effect.fnUntraced(function* (lease: Duration.Duration) {
   const membership = yield* Membership

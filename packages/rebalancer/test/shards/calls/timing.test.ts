@@ -12,7 +12,7 @@ const handOverMillis = 2000
 
 /** `a` runs all shards, `b` only calls, and `c` joins when a test says so. */
 const startWith = Effect.fnUntraced(function* (run: Parameters<typeof BareShards.layer>[0]["run"]) {
-  const cluster = yield* makeShardsCluster(["a", "b", "c"])
+  const cluster = yield* makeShardsCluster(["a", "b", "c"], 1)
   const owner = yield* cluster.start("a", { run, handOver: handOverMillis })
   const { shards: caller } = yield* cluster.start("b")
   yield* finish(caller.ready)

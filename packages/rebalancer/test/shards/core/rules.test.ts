@@ -2,7 +2,7 @@ import { assert, describe, it } from "vitest"
 
 import { emptyLog, logChange, tellChanges } from "../../../src/shards/coordinator/core/changeLog.ts"
 import { nextToken, termEnd, termOf } from "../../../src/shards/core/fencingToken.ts"
-import { shardTiming, type TimingOptions } from "../../../src/shards/core/timing.ts"
+import { shardTiming } from "../../../src/shards/core/timing.ts"
 
 describe("tokens", () => {
   it("rise with every assignment and every term, and name their term", () => {
@@ -21,11 +21,6 @@ describe("tokens", () => {
   })
 })
 
-const refusalOf = (wrong: Partial<TimingOptions>): string => {
-  const timing = shardTiming({ intervalMillis: 1000, failOverMillis: 5500, ...wrong })
-  return typeof timing === "string" ? timing : ""
-}
-
 describe("the timing", () => {
   it("follows from the election", () => {
     assert.deepStrictEqual(shardTiming({ intervalMillis: 1000, failOverMillis: 5500 }), {
@@ -33,11 +28,6 @@ describe("the timing", () => {
       leaseMillis: 7500,
       waitMillis: 7500
     })
-  })
-
-  it("is refused with the numbers when a lease is too short, or longer than the wait for it", () => {
-    assert.match(refusalOf({ leaseMillis: 5000 }), /lease of 5000 ms is too short.*at least 7500 ms/)
-    assert.match(refusalOf({ waitMillis: 7000 }), /wait of 7000 ms is shorter than the lease of 7500 ms/)
   })
 })
 

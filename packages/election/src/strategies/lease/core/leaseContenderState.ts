@@ -44,7 +44,7 @@ export interface Sighting {
    * to it.
    */
   readonly isConfirmed?: boolean
-  /** In failsafe mode, if the store has lost a later lease than this: it is not taken before this moment. */
+  /** If the store has lost a later lease than this: it is not taken before this moment. */
   readonly lostUntilMillis?: number
 }
 

@@ -5,6 +5,7 @@
  * promise is on disk before the response is sent.
  */
 import type { GrantReport, LeaseRefusal, LeaseRelease, LeaseRequest } from "./leaseMessages.ts"
+import type { VotedUnder } from "./votedUnder.ts"
 
 /** This node's vote on loan. */
 export interface LeaseGrant {
@@ -16,7 +17,7 @@ export interface LeaseGrant {
   readonly established: boolean
 }
 
-/** State of an acceptor; only `promised` survives a restart. */
+/** State of an acceptor; only `promised` and `lastingMillis` survive a restart. */
 export interface LeaseAcceptor {
   /** Highest epoch granted, 0 for none ever. */
   readonly promised: number
@@ -28,6 +29,11 @@ export interface LeaseAcceptor {
    * copied machine the other process may have lent this vote to a later leader.
    */
   readonly bootUntilMillis: number
+  readonly startedBlank: boolean
+  /** It has no promise, and does not know whether it has lost one: see `blankVoter.ts`. */
+  readonly isUnsure: boolean
+  /** `VotedUnder.lastingMillis`. 0 says that no leader has given out any lease. */
+  readonly lastingMillis: number | undefined
   /** Highest epoch that the last run of each member has released: a late duplicate of a request for it is refused. */
   readonly released: ReadonlyMap<string, { readonly run: string; readonly epoch: number }>
 }
@@ -38,14 +44,26 @@ export interface LeaseTiming {
   readonly guardMillis: number
 }
 
-/** A fresh or restarted acceptor. It waits out a lease unless it never promised anything. */
-export const startAcceptor = (promised: number, nowMillis: number, timing: LeaseTiming): LeaseAcceptor => ({
+/** A fresh or restarted acceptor. It waits out the longer of its lease and the one under which it last voted. */
+export const startAcceptor = (
+  { promised, voted }: { readonly promised: number; readonly voted?: VotedUnder | undefined },
+  nowMillis: number,
+  { guardMillis, leaseMillis }: LeaseTiming
+): LeaseAcceptor => ({
   promised,
   grant: undefined,
   reserve: undefined,
-  bootUntilMillis: promised === 0 ? nowMillis : nowMillis + timing.leaseMillis + timing.guardMillis,
+  bootUntilMillis:
+    nowMillis + (Math.max(leaseMillis, voted?.leaseMillis ?? 0) * (leaseMillis + guardMillis)) / leaseMillis,
+  startedBlank: promised === 0,
+  isUnsure: promised === 0,
+  lastingMillis: voted?.lastingMillis,
   released: new Map()
 })
+
+/** Whether it must still allow for a vote that it gave before its start. */
+export const isBooting = ({ bootUntilMillis, isUnsure }: LeaseAcceptor, nowMillis: number): boolean =>
+  isUnsure || nowMillis < bootUntilMillis
 
 /** The grant while it lasts. */
 export const activeGrant = ({ grant }: LeaseAcceptor, nowMillis: number): LeaseGrant | undefined =>
@@ -90,19 +108,28 @@ export const decideGrant = (
         expiresAtMillis: nowMillis + leaseMillis,
         established
       },
-      reserve: undefined
+      reserve: undefined,
+      isUnsure: false,
+      lastingMillis: lastingAfter(acceptor, request)
     },
     "granted"
   ]
 }
 
+/** A leader that sends no number may give out leases without a record. 0 leaves the record as it is. */
+const lastingAfter = ({ lastingMillis: known }: LeaseAcceptor, { lastingMillis }: LeaseRequest): number | undefined => {
+  if (lastingMillis === undefined) return known === 0 ? undefined : known
+  return lastingMillis === 0 ? known : lastingMillis
+}
+
 const refusal = (
   acceptor: LeaseAcceptor,
   from: string,
-  { epoch, kind, run }: LeaseRequest,
+  { epoch, isSitting, kind, run }: LeaseRequest,
   nowMillis: number
 ): LeaseRefusal | undefined => {
-  if (nowMillis < acceptor.bootUntilMillis) return "booting"
+  const joinsLeader = acceptor.startedBlank && (kind === "renew" || isSitting === true)
+  if (isBooting(acceptor, nowMillis) && !joinsLeader) return "booting"
   const grant = activeGrant(acceptor, nowMillis)
   if (grant !== undefined && !isOf(grant, from, run)) return "held"
   if (epoch <= releasedBy(acceptor, from, run)) return "closed"

@@ -40,7 +40,9 @@ export const request = (
   sentAtMillis: nowMillis,
   config: state.config,
   run: state.run,
-  ...(yieldsVote(state, nowMillis) ? { yields: true } : {})
+  ...(yieldsVote(state, nowMillis) ? { yields: true } : {}),
+  ...(kind === "bid" && state.role._tag === "Holder" && { isSitting: true }),
+  ...(kind !== "query" && { lastingMillis: state.role._tag === "Holder" ? state.lastingMillis : 0 })
 })
 
 /** Queries the other members, except those whose last response is still good enough. */
@@ -87,18 +89,40 @@ export const vote = (
   const next = {
     ...state,
     acceptor,
+    hasVoted: state.hasVoted || verdict === "granted",
     highestEpoch: Math.max(state.highestEpoch, acceptor.promised),
     // A higher promise is saved before this step takes effect, so saving works again.
     cannotSave: state.cannotSave && acceptor.promised === state.acceptor.promised
   }
-  return [next, verdict]
+  const isOwn = from === state.self && verdict === "granted"
+  return [
+    isOwn ? withLasting(next, from, { epoch: message.epoch, lastingMillis: acceptor.lastingMillis }) : next,
+    verdict
+  ]
 }
 
-/** The effect that saves a raised promise. It must run before any message is sent. */
-export const persisted = (before: LeasedQuorumState, after: LeasedQuorumState): ReadonlyArray<LeasedQuorumEffect> =>
-  after.acceptor.promised > before.acceptor.promised
-    ? [{ _tag: "Persist", promised: after.acceptor.promised }]
-    : nothing
+/** Notes the `lastingMillis` that came with a vote for this node. Votes for an earlier epoch are dropped. */
+export const withLasting = (
+  state: LeasedQuorumState,
+  from: string,
+  { epoch, lastingMillis }: { readonly epoch: number; readonly lastingMillis?: number | undefined }
+): LeasedQuorumState => {
+  const { lastingAt } = state
+  const isKnown =
+    epoch === lastingAt.epoch && lastingAt.voters.has(from) && lastingAt.voters.get(from) === lastingMillis
+  if (epoch < lastingAt.epoch || isKnown) return state
+  const voters = new Map(epoch === lastingAt.epoch ? lastingAt.voters : []).set(from, lastingMillis)
+  return { ...state, lastingAt: { epoch, voters } }
+}
+
+/** The effect that saves what a vote has changed. It must run before any message is sent. */
+export const persisted = (before: LeasedQuorumState, after: LeasedQuorumState): ReadonlyArray<LeasedQuorumEffect> => {
+  const { lastingMillis, promised } = after.acceptor
+  const isSame = promised === before.acceptor.promised && lastingMillis === before.acceptor.lastingMillis
+  if (isSame && after.hasVoted === before.hasVoted) return nothing
+  const { listVersion, members: voters, timing } = after
+  return [{ _tag: "Persist", promised, voted: { voters, leaseMillis: timing.leaseMillis, listVersion, lastingMillis } }]
+}
 
 /** Records a granted vote. If an acceptor has granted several requests, the newest counts. */
 export const withVote = (votes: Votes, from: string, sentAtMillis: number): Votes =>
@@ -124,13 +148,13 @@ export const openBid = (
   state: LeasedQuorumState,
   nowMillis: number
 ): readonly [LeasedQuorumState, Bid, ReadonlyArray<LeasedQuorumEffect>] => {
-  const epoch = Math.max(state.highestEpoch, state.acceptor.promised) + 1
+  const epoch = Math.max(state.highestEpoch, state.acceptor.promised, state.epochMin - 1) + 1
   const message = request(state, "bid", epoch, nowMillis)
   const [next, verdict] = vote(state, state.self, message, nowMillis)
   const votes: Votes = new Map(verdict === "granted" ? [[state.self, nowMillis]] : [])
   return [
     { ...next, highestEpoch: epoch },
-    { epoch, sentAtMillis: nowMillis, votes, refusedBy: [] },
+    { epoch, sentAtMillis: nowMillis, votes, isFirst: state.highestEpoch === 0, refusedBy: [] },
     [...persisted(state, next), ...sendAll(state, message)]
   ]
 }

@@ -6,7 +6,7 @@
  * it, so b is free to elect c. If a then counted the late response for its next bid, a and c would both lead with b's
  * vote.
  */
-import { acceptRelease, activeGrant, isReservedForAnother } from "./leaseAcceptor.ts"
+import { acceptRelease, activeGrant, isBooting, isReservedForAnother } from "./leaseAcceptor.ts"
 import { nothing, openBid, sendAll, type Step, validUntil, withVote } from "./leaseBid.ts"
 import { type Bid, isYounger, type LeasedQuorumState } from "./leasedQuorumState.ts"
 import { becomeHolder } from "./leaseHolder.ts"
@@ -17,7 +17,11 @@ import { awaitedClaim, awaitsResponse } from "./otherLeaders.ts"
 /** Bids once it is this node's turn: the smallest live member at once, each further one a moment later. */
 export const pollFollower = (state: LeasedQuorumState, nowMillis: number): Step => {
   // The wait for its turn starts when a reservation ends; else all members would be due at that same moment.
-  if (!couldWin(state, nowMillis) || isReservedForAnother(state.acceptor, state.self, nowMillis)) {
+  if (
+    state.acceptor.isUnsure ||
+    !couldWin(state, nowMillis) ||
+    isReservedForAnother(state.acceptor, state.self, nowMillis)
+  ) {
     return [closed(state, nowMillis), nothing]
   }
   const openSinceMillis = state.openSinceMillis ?? nowMillis
@@ -28,7 +32,7 @@ export const pollFollower = (state: LeasedQuorumState, nowMillis: number): Step 
 }
 
 /** After a restart, the preferred members learn only with their next query that this node votes again. */
-const turnMillis = (state: LeasedQuorumState, openSinceMillis: number, nowMillis: number): number => {
+export const turnMillis = (state: LeasedQuorumState, openSinceMillis: number, nowMillis: number): number => {
   const { acceptor, self, startedMillis, timing } = state
   const ahead = preferredTo(state, self, nowMillis).length
   const hasWaited = acceptor.bootUntilMillis > startedMillis
@@ -49,7 +53,7 @@ export const tryToBid = (state: LeasedQuorumState, nowMillis: number): Step => {
   const mayBid =
     state.role._tag === "Follower" &&
     !isYounger(state, nowMillis) &&
-    nowMillis >= state.acceptor.bootUntilMillis &&
+    !isBooting(state.acceptor, nowMillis) &&
     !isReservedForAnother(state.acceptor, state.self, nowMillis) &&
     couldWin(state, nowMillis)
   if (!mayBid) return [state, nothing]
@@ -113,12 +117,9 @@ export const pollCandidate = (state: LeasedQuorumState, bid: Bid, nowMillis: num
 const roundTripMillis = ({ lateBids, timing }: LeasedQuorumState): number =>
   Math.min((timing.heartbeatMillis / 2) * 2 ** lateBids, timing.leaseMillis / 2)
 
-/**
- * A cluster's first bid waits longest. New processes respond late, and a leader of a later epoch must allow for work of
- * the first.
- */
+/** A cluster's first bid waits longest, because new processes respond late. */
 const timeoutMillis = (state: LeasedQuorumState, bid: Bid): number =>
-  bid.epoch === 1 ? state.timing.leaseMillis / 2 : roundTripMillis(state)
+  bid.isFirst ? state.timing.leaseMillis / 2 : roundTripMillis(state)
 
 const settleBid = (state: LeasedQuorumState, bid: Bid, nowMillis: number): Step => {
   const validUntilMillis = validUntil(state, bid.votes)

@@ -30,7 +30,11 @@ export const becomeHolder = (state: LeasedQuorumState, bid: Bid, validUntilMilli
     rebid: undefined,
     stopping: undefined
   }
-  const [next, renewal] = renew({ ...state, role, openSinceMillis: undefined, lateBids: 0 }, role, nowMillis)
+  const [next, renewal] = renew(
+    { ...state, role, openSinceMillis: undefined, lateBids: 0, lastingMillis: 0 },
+    role,
+    nowMillis
+  )
   return [next, [{ _tag: "Lead", epoch: bid.epoch }, ...renewal]]
 }
 

@@ -33,6 +33,12 @@ export type LeaseRequest = Claiming & {
   readonly run: string
   /** The sender knows an older process with its id, and lends no vote. */
   readonly yields?: boolean
+  /** A query that another query prompted. It prompts no further one. */
+  readonly asksBack?: boolean
+  /** A bid of a leader whose lease is running. */
+  readonly isSitting?: boolean
+  /** How long the leases that the sender gives out may last; 0 while it gives out none. */
+  readonly lastingMillis?: number
 }
 
 /**
@@ -79,6 +85,10 @@ export type LeaseAnswer = Claiming & {
   readonly rivalMillis?: number
   /** A node that may lead with other settings. The acceptor refuses bids meanwhile, as `booting`. */
   readonly waitsFor?: string
+  /** The acceptor had no promise when it first heard from the process that asks. */
+  readonly wasBlank?: boolean
+  /** The acceptor's `lastingMillis`, if it knows one. */
+  readonly lastingMillis?: number
 }
 
 /** The sender will never hold `epoch` again; acceptors may keep their grant for `reserveFor` for a moment. */

@@ -7,9 +7,18 @@
  * is the fencing token.
  */
 import { hearConfig } from "../../../leadership/core/otherConfigs.ts"
+import { hearWhileBlank, withAwaited } from "./blankVoter.ts"
 import { predecessorLeftMillis, rivalOf, sameRuns, twoRuns, votes } from "./incarnations.ts"
-import { acceptRelease, activeGrant, isOf, reportGrant, reservedFor, startAcceptor } from "./leaseAcceptor.ts"
-import { nothing, persisted, query, request, type Step, vote } from "./leaseBid.ts"
+import {
+  acceptRelease,
+  activeGrant,
+  isBooting,
+  isOf,
+  reportGrant,
+  reservedFor,
+  startAcceptor
+} from "./leaseAcceptor.ts"
+import { nothing, persisted, query, request, type Step, vote, withLasting } from "./leaseBid.ts"
 import { abandon, countCandidateVote, countRefusal, pollCandidate, pollFollower, tryToBid } from "./leaseCandidate.ts"
 import {
   configOf,
@@ -41,6 +50,7 @@ import {
   withClaim,
   withdrawClaim
 } from "./otherLeaders.ts"
+import type { VotedUnder } from "./votedUnder.ts"
 
 /** A node that just started, with the promise it had on disk (0 for none). */
 export const startLeasedQuorum = (options: {
@@ -48,6 +58,7 @@ export const startLeasedQuorum = (options: {
   readonly members: ReadonlyArray<string>
   readonly timing: LeasedQuorumTiming
   readonly promised: number
+  readonly voted?: VotedUnder | undefined
   readonly nowMillis: number
   /** Name of this process, see `runName`. */
   readonly run: string
@@ -55,7 +66,7 @@ export const startLeasedQuorum = (options: {
   readonly listVersion?: number
 }): LeasedQuorumState => {
   const members = [...new Set([...options.members, options.self])].toSorted()
-  return {
+  const state: LeasedQuorumState = {
     self: options.self,
     run: options.run,
     startedMillis: options.nowMillis,
@@ -68,9 +79,15 @@ export const startLeasedQuorum = (options: {
     claims: [],
     timing: options.timing,
     contacts: new Map(),
-    acceptor: startAcceptor(options.promised, options.nowMillis, options.timing),
+    acceptor: startAcceptor(options, options.nowMillis, options.timing),
     role: { _tag: "Follower" },
     peers: new Map(),
+    awaited: [],
+    heardWhileBlank: new Map(),
+    hasVoted: false,
+    lastingMillis: 0,
+    lastingAt: { epoch: 0, voters: new Map() },
+    epochMin: 0,
     highestEpoch: options.promised,
     spentEpoch: 0,
     openSinceMillis: undefined,
@@ -80,11 +97,23 @@ export const startLeasedQuorum = (options: {
     standsAside: false,
     cannotSave: false
   }
+  return awaitingAll(state)
 }
 
-/** One event in, the next state and what to do out. Of a message from a non-member, only its claim counts. */
-export const stepLeasedQuorum = (state: LeasedQuorumState, event: LeasedQuorumEvent): Step => {
-  const [current, lost] = closeExpired(state, event.nowMillis)
+const awaitingAll = (state: LeasedQuorumState): LeasedQuorumState =>
+  state.acceptor.isUnsure
+    ? withAwaited(
+        state,
+        state.members.filter((id) => id !== state.self)
+      )
+    : { ...state, awaited: [] }
+
+/**
+ * One event in, the next state and what to do out. Of a message from a non-member, only its claim counts. `epochMin` is
+ * the `clockTerm` of this moment.
+ */
+export const stepLeasedQuorum = (state: LeasedQuorumState, event: LeasedQuorumEvent, epochMin = 0): Step => {
+  const [current, lost] = closeExpired(epochMin === state.epochMin ? state : { ...state, epochMin }, event.nowMillis)
   const [next, effects] = react(current, event)
   if (effects.length === 0) return [next, lost]
   return [next, [...lost, ...effects.map((effect) => withClaim(next, effect, event.nowMillis))]]
@@ -108,6 +137,10 @@ const react = (state: LeasedQuorumState, event: LeasedQuorumEvent): Step => {
       return [{ ...state, standsAside: event.aside }, nothing]
     case "WorkStopped":
       return workStopped(state, event.nowMillis, event.epoch)
+    case "Grants":
+      return state.role._tag === "Holder" && event.lastingMillis !== state.lastingMillis
+        ? renew({ ...state, lastingMillis: event.lastingMillis }, state.role, event.nowMillis)
+        : [state, nothing]
     case "SaveFailed":
       return [
         {
@@ -141,12 +174,17 @@ const received = (before: LeasedQuorumState, from: string, message: LeaseMessage
     told === undefined
       ? [before, nothing]
       : configHeard(before, { config: configOf(told.voters, told, told.listVersion), from, nowMillis })
-  const [state, news] = meetClaim(heard, from, message, nowMillis)
+  const [claimed, news] = meetClaim(heard, from, message, nowMillis)
+  const agrees =
+    message._tag === "Request"
+      ? message.config === before.config
+      : message._tag === "Answer" && message.verdict !== "config"
+  const [state, queries] = isMember && agrees ? hearWhileBlank(claimed, from, message, nowMillis) : [claimed, nothing]
   const [next, effects] =
     !isMember && asksForClaim
       ? answerTo(state, from, message, { nowMillis, verdict: "config" })
       : hear(state, from, message, nowMillis)
-  return [next, [...configNews, ...news, ...effects]]
+  return [next, [...configNews, ...news, ...effects, ...queries]]
 }
 
 /**
@@ -188,7 +226,7 @@ const relist = (
     contacts: ofMembers(state.contacts),
     peers: ofMembers(state.peers)
   }
-  const next = { ...listed, claims: state.claims.filter(({ settings }) => clashes(listed, settings)) }
+  const next = { ...awaitingAll(listed), claims: state.claims.filter(({ settings }) => clashes(listed, settings)) }
   const { role } = state
   if (role._tag === "Follower") return [next, nothing]
   if (role._tag === "Candidate") return abandon(next, role.bid, nowMillis, nowMillis)
@@ -294,6 +332,8 @@ const onRequest = (
     else if (message.kind === "bid" && isDeferred(state, from, nowMillis)) verdict = "deferred"
     else [next, verdict] = vote(state, from, message, nowMillis)
   }
+  // Each futile bid would cost the asker a term.
+  else if (state.acceptor.promised === 0 && isBooting(state.acceptor, nowMillis)) verdict = "booting"
   const [answering, sent] = answerTo(next, from, message, { nowMillis, verdict })
   // This node may be the only one that hears both sides, and may stop before its next round.
   const isNewVote = verdict === "granted" && message.kind === "bid"
@@ -330,14 +370,16 @@ const answerTo = (
   const rivalMillis = predecessorLeftMillis(process, run, nowMillis, timing)
   const yields = yieldsVote(state, nowMillis)
   const waitsFor = awaitedClaim(state, nowMillis)?.holder
-  const mayVote = !yields && waitsFor === undefined && nowMillis >= state.acceptor.bootUntilMillis
+  const mayVote = !yields && waitsFor === undefined && !isBooting(state.acceptor, nowMillis)
+  const { isUnsure, lastingMillis, promised } = state.acceptor
   const answer: LeaseAnswer = {
     _tag: "Answer",
     kind: asked.kind,
     epoch: asked.epoch,
     sentAtMillis: asked.sentAtMillis,
     verdict,
-    promised: Math.max(state.acceptor.promised, state.spentEpoch),
+    // Another blank voter would take a spent epoch for a promise.
+    promised: isUnsure ? 0 : Math.max(promised, state.spentEpoch),
     grant: reportGrant(state.acceptor, nowMillis),
     seesQuorum: mayVote && seesQuorum(state, nowMillis),
     willing: isWilling(state, state.self, nowMillis),
@@ -346,7 +388,9 @@ const answerTo = (
     ...(rival === undefined ? {} : { rival }),
     ...(rivalMillis === undefined ? {} : { rivalMillis }),
     ...(waitsFor === undefined ? {} : { waitsFor }),
-    ...(yields ? { yields } : {})
+    ...(yields ? { yields } : {}),
+    ...(state.heardWhileBlank.get(from) === asked.run && asked.kind === "query" && { wasBlank: true }),
+    ...(verdict === "granted" && lastingMillis !== undefined && { lastingMillis })
   }
   return [state, [{ _tag: "Send", to: from, message: answer }]]
 }
@@ -388,10 +432,11 @@ const onAnswer = (state: LeasedQuorumState, from: string, answer: LeaseAnswer, n
   return [yielding, [...effects, ...news]]
 }
 
-const countVerdict = (state: LeasedQuorumState, from: string, answer: LeaseAnswer, nowMillis: number): Step => {
+const countVerdict = (before: LeasedQuorumState, from: string, answer: LeaseAnswer, nowMillis: number): Step => {
   if (answer.verdict !== "granted") {
-    return answer.kind === "bid" ? countRefusal(state, from, answer, nowMillis) : [state, nothing]
+    return answer.kind === "bid" ? countRefusal(before, from, answer, nowMillis) : [before, nothing]
   }
+  const state = withLasting(before, from, answer)
   switch (state.role._tag) {
     case "Follower":
       return [state, nothing]

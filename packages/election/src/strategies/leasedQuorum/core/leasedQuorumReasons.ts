@@ -3,7 +3,8 @@ import { because, handsOver, inSeconds, type Reason, standingOf } from "../../..
 import { disagrees, standingsOfStrangers } from "../../../leadership/core/otherConfigs.ts"
 import { quorumSize } from "../../../leadership/core/quorumSize.ts"
 import type { LeadershipExplanation, LeadershipRule } from "../../../leadership/LeadershipExplanation.ts"
-import { activeGrant, isReservedForAnother, type LeaseGrant, reservedFor } from "./leaseAcceptor.ts"
+import { activeGrant, isBooting, isReservedForAnother, type LeaseGrant, reservedFor } from "./leaseAcceptor.ts"
+import { turnMillis } from "./leaseCandidate.ts"
 import { hindranceOf } from "./leasedQuorumHindrance.ts"
 import { knownLeader, leaseLeftMillis, type LeasedQuorumState, liveMembers, seesQuorum } from "./leasedQuorumState.ts"
 import { couldWin, isWilling, preferredTo } from "./leasePreference.ts"
@@ -80,18 +81,16 @@ const whyLeader = (state: LeasedQuorumState, leader: string, nowMillis: number):
 const whyNobody = (state: LeasedQuorumState, nowMillis: number): LeadershipRule => {
   if (!seesQuorum(state, nowMillis)) return "noQuorum"
   if (state.members.some((id) => bidOf(state, id, nowMillis) !== undefined)) return "votesPending"
-  if (nowMillis < state.acceptor.bootUntilMillis) return "bootHold"
+  if (isBooting(state.acceptor, nowMillis)) return "bootHold"
   if (!couldWin(state, nowMillis)) return "waitingForExpiry"
   if (isReservedForAnother(state.acceptor, state.self, nowMillis)) return "waitingForPreferred"
   const isBehind = preferredTo(state, state.self, nowMillis).length > 0
-  return isBehind && nowMillis < turnMillis(state, nowMillis) ? "waitingForPreferred" : "nextMove"
+  return isBehind && nowMillis < bidAtMillis(state, nowMillis) ? "waitingForPreferred" : "nextMove"
 }
 
 /** When this node bids, once leadership is free. */
-const turnMillis = (state: LeasedQuorumState, nowMillis: number): number => {
-  const ahead = preferredTo(state, state.self, nowMillis).length
-  return Math.max((state.openSinceMillis ?? nowMillis) + ahead * state.timing.deferMillis, state.backOffUntilMillis)
-}
+const bidAtMillis = (state: LeasedQuorumState, nowMillis: number): number =>
+  Math.max(turnMillis(state, state.openSinceMillis ?? nowMillis, nowMillis), state.backOffUntilMillis)
 
 const standingUnder = (state: LeasedQuorumState, id: string, leader: string, nowMillis: number): Reason => {
   if (id === leader) return standingOfLeader(state, leader, nowMillis)
@@ -144,6 +143,7 @@ const standingOfPreferred = (state: LeasedQuorumState, id: string, leader: strin
 }
 
 const standingWithout = (state: LeasedQuorumState, id: string, nowMillis: number): Reason => {
+  if (id === state.self && state.acceptor.isUnsure) return because("bootHold", sayAwaited(state))
   const bootMillis = state.acceptor.bootUntilMillis - nowMillis
   return (
     bidOf(state, id, nowMillis) ??
@@ -154,12 +154,16 @@ const standingWithout = (state: LeasedQuorumState, id: string, nowMillis: number
   )
 }
 
+/** Says whom a voter without a promise is waiting for. */
+export const sayAwaited = ({ awaited }: LeasedQuorumState): string =>
+  `has never voted, or has lost its state, and a first election needs every voter: waiting for ${awaited.join(", ")}`
+
 const contending = (state: LeasedQuorumState, id: string, nowMillis: number): Reason => {
   if (reservedFor(state.acceptor, nowMillis) === id) return because("successor", "leadership was transferred to it")
   const [first] = preferredTo(state, id, nowMillis)
   if (first !== undefined) return because("lessPreferred", `${first} comes first`)
   if (id !== state.self) return because("waiting", "is first in line")
-  const left = inSeconds(turnMillis(state, nowMillis) - nowMillis)
+  const left = inSeconds(bidAtMillis(state, nowMillis) - nowMillis)
   return because("waiting", `is first in line, in ${left}`)
 }
 

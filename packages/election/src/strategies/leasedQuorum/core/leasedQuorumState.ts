@@ -10,6 +10,7 @@ import { quorumSize } from "../../../leadership/core/quorumSize.ts"
 import type { MemberRun, RunTiming } from "./incarnations.ts"
 import { activeGrant, type LeaseAcceptor, type LeaseTiming } from "./leaseAcceptor.ts"
 import type { GrantReport, LeaseMessage, LeaseSettings } from "./leaseMessages.ts"
+import type { VotedUnder } from "./votedUnder.ts"
 
 /** Timing of a leased quorum; every member must use the same. */
 export interface LeasedQuorumTiming extends LeaseTiming {
@@ -33,6 +34,8 @@ export interface Bid {
   readonly epoch: number
   readonly sentAtMillis: number
   readonly votes: Votes
+  /** No earlier epoch was known. */
+  readonly isFirst: boolean
   /** Acceptors that said no: once a quorum is out of reach the bid is abandoned at once. */
   readonly refusedBy: ReadonlyArray<string>
 }
@@ -123,6 +126,18 @@ export interface LeasedQuorumState {
   readonly acceptor: LeaseAcceptor
   readonly role: LeaseRole
   readonly peers: ReadonlyMap<string, PeerReport>
+  /** While this node has no promise: the voters that it has not seen without one. See `blankVoter.ts`. */
+  readonly awaited: ReadonlyArray<string>
+  /** By member, the process that this node heard from while it had no promise. */
+  readonly heardWhileBlank: ReadonlyMap<string, string>
+  /** Whether the disk has this process's settings. */
+  readonly hasVoted: boolean
+  /** While this node leads: how long the leases that it gives out may last; 0 while it gives out none. */
+  readonly lastingMillis: number
+  /** Each voter's `lastingMillis`, as it came with its vote for `epoch`. */
+  readonly lastingAt: { readonly epoch: number; readonly voters: ReadonlyMap<string, number | undefined> }
+  /** No bid is for a lower epoch: see `clockTerm.ts`. */
+  readonly epochMin: number
   /** Highest epoch heard of anywhere. */
   readonly highestEpoch: number
   /**
@@ -181,13 +196,15 @@ export type LeasedQuorumEvent =
   | { readonly _tag: "StandAside"; readonly nowMillis: number; readonly aside: boolean }
   /** The leader's work has ended after `StopLeading`. */
   | { readonly _tag: "WorkStopped"; readonly nowMillis: number; readonly epoch: number }
+  /** The leader gives out leases that last this long, and later leaders must know. */
+  | { readonly _tag: "Grants"; readonly nowMillis: number; readonly lastingMillis: number }
   /** A promise could not be saved: the step that made it did not happen, and the next bid waits a heartbeat. */
   | { readonly _tag: "SaveFailed"; readonly nowMillis: number }
 
 /** What the shell must do, in this order. */
 export type LeasedQuorumEffect =
-  /** Put `promised` on disk, with fsync, before the effects that follow. */
-  | { readonly _tag: "Persist"; readonly promised: number }
+  /** Put both on disk, with fsync, before the effects that follow. */
+  | { readonly _tag: "Persist"; readonly promised: number; readonly voted: VotedUnder }
   | { readonly _tag: "Send"; readonly to: string; readonly message: LeaseMessage }
   /** This node leads with this fencing token; a higher one may follow while it leads. */
   | { readonly _tag: "Lead"; readonly epoch: number }
@@ -253,6 +270,24 @@ export const leaseLeftMillis =
   (epoch: number) =>
   ({ role }: LeasedQuorumState, nowMillis: number): number =>
     role._tag === "Holder" && role.epoch === epoch ? Math.max(0, role.validUntilMillis - nowMillis) : 0
+
+/**
+ * What a quorum of this epoch remembers of earlier leaders' leases; any two quorums share a voter. Undefined during a
+ * bid for a later epoch.
+ */
+export const earlierLasting =
+  (epoch: number) =>
+  ({ lastingAt }: LeasedQuorumState): { readonly millis: number; readonly isNone: boolean } | undefined => {
+    if (lastingAt.epoch !== epoch) return undefined
+    const all = [...lastingAt.voters.values()]
+    return { millis: Math.max(0, ...all.map((millis) => millis ?? 0)), isNone: all.every((millis) => millis === 0) }
+  }
+
+/** Whether a quorum has stored at least this `lastingMillis` under this epoch. A voter of 1.8 stores none. */
+export const isLastingStored = ({ lastingAt, members }: LeasedQuorumState, epoch: number, millis: number): boolean =>
+  lastingAt.epoch === epoch &&
+  [...lastingAt.voters.values()].filter((stored) => stored === undefined || stored >= millis).length >=
+    quorumSize(members.length)
 
 /** The epoch since which this node has led without a gap, when it is an earlier one than this. */
 export const continuedEpoch =

@@ -212,12 +212,16 @@ describe("a contender", () => {
     a.answer({ _tag: "Taken", epoch: 7 })
     assert.isFalse(a.leads)
     assert.include(a.done(), "WentBack")
-    a.wake(a.dueIn ?? 0)
-    a.answer(found(leaseOf("a#1", 7, 1)))
+    const readUntilClaim = (epoch) => {
+      while (a.call?._tag !== "TakeOver") {
+        a.wake(a.dueIn ?? 0)
+        if (a.call?._tag === "Read") a.answer(found(leaseOf("a#1", epoch, 1)))
+      }
+    }
+    readUntilClaim(7)
     a.answer({ _tag: "Taken", epoch: 9 })
     assert.notInclude(a.done(), "WentBack", "said once")
-    a.wake(a.dueIn ?? 0)
-    a.answer(found(leaseOf("a#1", 9, 1)))
+    readUntilClaim(9)
     a.answer({ _tag: "Taken", epoch: 41 })
     assert.isTrue(a.leads)
   })

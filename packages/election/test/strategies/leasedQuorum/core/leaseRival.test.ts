@@ -1,6 +1,7 @@
 /** Member b runs twice. Of two runs, the one with the smaller name is the elder. */
 import { assert, describe, it } from "vitest"
 
+import { withAwaited } from "../../../../src/strategies/leasedQuorum/core/blankVoter.ts"
 import { startLeasedQuorum, stepLeasedQuorum } from "../../../../src/strategies/leasedQuorum/core/leasedQuorum.ts"
 import { configOf, type LeasedQuorumEvent } from "../../../../src/strategies/leasedQuorum/core/leasedQuorumState.ts"
 import type {
@@ -14,7 +15,7 @@ const members = ["a", "b", "c"]
 
 /** A process whose steps return the first message that they send. */
 const start = (self: string, run: string) => {
-  let state = startLeasedQuorum({ self, run, members, timing, promised: 0, nowMillis: 0 })
+  let state = withAwaited(startLeasedQuorum({ self, run, members, timing, promised: 0, nowMillis: 0 }), [])
   const step = (event: LeasedQuorumEvent) => {
     const [next, effects] = stepLeasedQuorum(state, event)
     state = next

@@ -16,6 +16,8 @@ const folder = new URL("../../../testdata/leased/", import.meta.url)
  * start a b / start a members=a,b     starts nodes with what is on their disks; a' is a second process of a, with a copy of its disk
  * start a lease=30000 list=2     with another lease, or version of the list
  * crash a
+ * strip a                    leaves only the promise on its disk
+ * wipe a                     starts a without its disk, as a node that cannot tell whether it has voted before
  * cut a->b / heal a->b       loses what a sends to b from now on
  * wait 100                   lets time pass in which nothing happens
  * run 5000                   lets time pass with polls every 100 ms and beats every second, messages arriving at once
@@ -83,6 +85,13 @@ const interpreter = () => {
         world.start(id, members, { leaseMillis, listVersion })
     },
     crash: (ids) => ids.forEach((id) => world.crash(id)),
+    wipe: (ids) => {
+      for (const id of ids) {
+        world.wipe(id)
+        world.start(id, undefined, { isUnsure: true })
+      }
+    },
+    strip: (ids) => ids.forEach((id) => world.strip(id)),
     cut: (links) => links.forEach((link) => world.cut(...ends(link))),
     heal: (links) => links.forEach((link) => world.heal(...ends(link))),
     wait: ([millis = ""]) => {

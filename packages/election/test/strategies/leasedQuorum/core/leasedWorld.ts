@@ -1,4 +1,5 @@
 /** Nodes of a leased quorum that share one clock, and messages that arrive when the script says so. */
+import { withAwaited } from "../../../../src/strategies/leasedQuorum/core/blankVoter.ts"
 import { startLeasedQuorum, stepLeasedQuorum } from "../../../../src/strategies/leasedQuorum/core/leasedQuorum.ts"
 import { transferRefusal } from "../../../../src/strategies/leasedQuorum/core/leasedQuorumHindrance.ts"
 import { explainLeasedQuorum } from "../../../../src/strategies/leasedQuorum/core/leasedQuorumReasons.ts"
@@ -45,7 +46,7 @@ export class LeasedWorld {
   readonly members: ReadonlyArray<string>
   readonly nodes = new Map<string, LeasedQuorumState>()
   #starts = 0
-  readonly #disks = new Map<string, number>()
+  readonly #disks = new Map()
   readonly #cuts = new Set<string>()
   readonly #print: (line: string) => void
 
@@ -54,26 +55,37 @@ export class LeasedWorld {
     this.#print = print
   }
 
-  /** A place is named after its node; `a'` is a clone of `a`. */
-  start(place: string, members = this.members, { leaseMillis = leasedTiming.leaseMillis, listVersion = 0 } = {}): void {
+  /**
+   * A place is named after its node; `a'` is a clone of `a`. Unless `isUnsure` is set, a node without a promise already
+   * knows that it has never voted.
+   */
+  start(place: string, members = this.members, { leaseMillis = 4000, listVersion = 0, isUnsure = false } = {}): void {
     const id = nodeAt(place)
     this.#starts += 1
-    this.nodes.set(
-      place,
-      startLeasedQuorum({
-        self: id,
-        members,
-        listVersion,
-        timing: { ...leasedTiming, leaseMillis },
-        promised: this.#disks.get(place) ?? this.#disks.get(id) ?? 0,
-        nowMillis: this.nowMillis,
-        run: `run${this.#starts}`
-      })
-    )
+    const state = startLeasedQuorum({
+      self: id,
+      members,
+      listVersion,
+      timing: { ...leasedTiming, leaseMillis },
+      promised: 0,
+      ...(this.#disks.get(place) ?? this.#disks.get(id)),
+      nowMillis: this.nowMillis,
+      run: `run${this.#starts}`
+    })
+    this.nodes.set(place, isUnsure ? state : withAwaited(state, []))
   }
 
   crash(id: string): void {
     this.nodes.delete(id)
+  }
+
+  wipe(id: string): void {
+    this.#disks.delete(id)
+  }
+
+  /** Leaves only the promise on the disk, as 1.8 and users' own stores do. */
+  strip(id: string): void {
+    this.#disks.set(id, { promised: this.#disks.get(id).promised })
   }
 
   cut(from: string, to: string): void {
@@ -139,7 +151,7 @@ export class LeasedWorld {
 
   #perform(id: string, effect: LeasedQuorumEffect): void {
     if (effect._tag === "Persist") {
-      this.#disks.set(id, effect.promised)
+      this.#disks.set(id, { promised: effect.promised, voted: effect.voted })
       if (this.verbose) this.#print(`${id} persists ${effect.promised}`)
     } else if (effect._tag === "Send") {
       if (this.verbose) this.#print(`${id}->${effect.to} ${describe(effect.message)}`)

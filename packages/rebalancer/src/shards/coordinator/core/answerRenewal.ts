@@ -60,8 +60,10 @@ export const answerRenewal = (turn: CoordinatorTurn, from: string, renewal: Rene
   return space
 }
 
-const obeysAnother = ({ id, term }: CoordinatorState, renewal: Renewal): boolean =>
-  renewal.term > term || (renewal.term === term && id !== undefined && renewal.termBy !== id)
+const obeysAnother = ({ id, term, unrecorded }: CoordinatorState, renewal: Renewal): boolean =>
+  renewal.term > term ||
+  (renewal.term > unrecorded.above && renewal.term < unrecorded.below) ||
+  (renewal.term === term && id !== undefined && renewal.termBy !== id)
 
 /**
  * Until the number of shards is established, a host that an earlier coordinator served overrules a new host that names

@@ -32,15 +32,16 @@ import { isAtRest, noteHosts, noteRest, requestPlan } from "./whenToPlan.ts"
 
 /** The state of a newly elected coordinator. Send it `Members` immediately, so that it can ask the members to renew. */
 export const startCoordinator = (
-  { hasPredecessor, id, term, timing, vacancyMillis = 0 }: CoordinatorOptions,
+  { earlierMillis, id, term, recordedTerm = term, timing, vacancyMillis = 0 }: CoordinatorOptions,
   nowMillis: number
 ): CoordinatorState => ({
   term,
   id,
   timing,
-  unreportedAreFreeAtMillis: hasPredecessor ? nowMillis + timing.waitMillis : nowMillis,
+  unreportedAreFreeAtMillis: nowMillis + earlierMillis,
+  unrecorded: { above: recordedTerm, below: term },
   ...(vacancyMillis > timing.intervalMillis && {
-    outageEndsAtMillis: nowMillis + timing.waitMillis - vacancyMillis
+    outageEndsAtMillis: nowMillis + earlierMillis - vacancyMillis
   }),
   spaces: new Map(),
   members: new Map(),

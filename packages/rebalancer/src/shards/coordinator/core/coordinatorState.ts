@@ -15,8 +15,10 @@ export interface CoordinatorOptions {
   /** A number below 2^33 that rises with every leader. */
   readonly term: number
   readonly timing: ShardTiming
-  /** Whether somebody may have coordinated before; false only for term 1 of an election whose state survives restarts. */
-  readonly hasPredecessor: boolean
+  /** How long the leases of earlier coordinators may still last; 0 if there are none. */
+  readonly earlierMillis: number
+  /** The last term that the election remembers, if it knows. A host with a later one obeys a forgotten coordinator. */
+  readonly recordedTerm?: number | undefined
   /** How long no node has coordinated: earlier leases have been running out for this long. Default 0. */
   readonly vacancyMillis?: number
   /** A name that no other coordinator ever has. Without it, a term that was given out twice goes unnoticed. */
@@ -87,6 +89,8 @@ export interface CoordinatorState {
   readonly timing: ShardTiming
   /** Shards that no host reported belong to nobody from this moment on. */
   readonly unreportedAreFreeAtMillis: number
+  /** No coordinator that the election remembers has had a term between these two. */
+  readonly unrecorded: { readonly above: number; readonly below: number }
   /**
    * After a time without a coordinator, as in an outage of the store: the earlier moment at which all old leases have
    * ended.

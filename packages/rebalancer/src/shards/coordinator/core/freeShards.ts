@@ -10,9 +10,9 @@
  * (`hostCondition.ts`), and the same wait begins.
  *
  * The assignment is not stored. If a dies and c takes over, c learns the owners from their renewals (`takeOver.ts`). A
- * shard that no host reports is not free yet: a may have leased it to b, which c cannot reach. So c waits `waitMillis`
- * from its own start, unless the election shows that there never was an earlier coordinator. Time without any
- * coordinator, as in an outage of the store, counts toward that wait once every living member has reported.
+ * shard that no host reports is not free yet: a may have leased it to b, which c cannot reach. So c waits from its own
+ * start, for as long as a has recorded that its leases last (`takeTerms.ts`). Time without any coordinator, as in an
+ * outage of the store, counts toward that wait once every living member has reported.
  *
  * What must hold: a shard gets a new owner only after its owner has released it, or after every lease on it has
  * expired. Neither a death in the membership nor a renewal that omits the shard frees it. Each new owner gets a higher
@@ -27,10 +27,15 @@ import { clearTarget, removeOwner, type Space, type SpaceHost } from "./space.ts
 
 /** Whether the shard may get a new owner. A token of 0 means that this coordinator has never known an owner of it. */
 export const isFree = (state: CoordinatorState, space: Space, shard: number, nowMillis: number): boolean =>
-  space.owners[shard] === -1 &&
-  (space.tokens[shard] !== 0 ||
-    nowMillis >= state.unreportedAreFreeAtMillis ||
-    (space.hasResumed === true && nowMillis >= (state.outageEndsAtMillis ?? Infinity)))
+  space.owners[shard] === -1 && (space.tokens[shard] !== 0 || nowMillis >= earlierLeasesEndAt(state, space))
+
+const earlierLeasesEndAt = (state: CoordinatorState, { hasResumed }: Space): number =>
+  Math.min(state.unreportedAreFreeAtMillis, (hasResumed === true ? state.outageEndsAtMillis : undefined) ?? Infinity)
+
+/** Whether every lease of this coordinator and of its predecessors has been released or has expired. */
+export const haveAllLeasesEnded = (state: CoordinatorState, nowMillis: number): boolean =>
+  nowMillis >= state.unreportedAreFreeAtMillis &&
+  [...state.spaces.values()].every(({ owners }) => owners.every((owner) => owner === -1))
 
 /** Frees the shards that the host has released, and asks their next owners to renew. */
 export const takeLetGo = (turn: CoordinatorTurn, space: Space, host: SpaceHost, { letGo }: Renewal): void => {
@@ -46,7 +51,9 @@ export const takeLetGo = (turn: CoordinatorTurn, space: Space, host: SpaceHost, 
 /** Frees the shards of hosts whose leases have expired, and forgets hosts that have also stopped renewing. */
 export const expireHosts = ({ nowMillis, state }: CoordinatorTurn, space: Space): void => {
   for (const host of space.hosts.values()) {
-    if (nowMillis <= host.listedAtMillis + state.timing.waitMillis) continue
+    // An earlier coordinator may have given the host a longer lease.
+    if (nowMillis <= host.listedAtMillis + state.timing.waitMillis || nowMillis < earlierLeasesEndAt(state, space))
+      continue
     if (host.held > 0) {
       for (let shard = 0; shard < space.owners.length; shard++)
         if (space.owners[shard] === host.slot) removeOwner(space, shard, { cause: "dead", nowMillis })

@@ -34,8 +34,12 @@ const changed = (
   }
   // The forgotten holder renewed no later than now.
   const storedMillis = state.sighting?.lease?.ttlMillis ?? ttlMillis
-  if (outageMillis === undefined || state.highestEpoch === 0)
-    return { sighting, overlapUntilMillis: after(storedMillis) }
+  // To a new process, an emptied store looks like a new one.
+  if (state.highestEpoch === 0) return { sighting, overlapUntilMillis: after(storedMillis) }
+  if (outageMillis === undefined) {
+    const lostUntilMillis = after(Math.max(storedMillis, lease?.holder === undefined ? 0 : lease.ttlMillis))
+    return { sighting: { ...sighting, lostUntilMillis }, overlapUntilMillis: after(storedMillis) }
+  }
   // Without a cover this node would not use the lease for long, so it leaves the lease to a node that has one.
   const covered = isCovered(state, nowMillis)
   const overlapUntilMillis = after(covered ? ttlMillis : Math.max(outageMillis, storedMillis))
