@@ -1,4 +1,5 @@
 /** `LeasedQuorumElection`'s core in a simulated world. */
+import { clockTerm } from "@coterie/election/-/src/leadership/core/clockTerm.ts"
 import { runName } from "@coterie/election/-/src/strategies/leasedQuorum/core/incarnations.ts"
 import {
   startLeasedQuorum,
@@ -18,6 +19,9 @@ import type { Contender } from "./Contender.ts"
 
 const pollMillis = 100
 
+/** What a voter has saved. */
+export type StateFile = Extract<LeasedQuorumEffect, { readonly _tag: "Persist" }>
+
 /** What a node of the leased strategy is made of. */
 export interface LeasedContenderOptions {
   readonly timing: LeasedQuorumTiming
@@ -28,6 +32,11 @@ export interface LeasedContenderOptions {
   readonly voters?: ReadonlyArray<string>
   /** The version of `voters`. Default 0. */
   readonly listVersion?: number
+  /**
+   * Every state file of the run. A disk holds only numbers, so it has the index of its file under `file`. By default a
+   * disk has only the promise, as under 1.8.
+   */
+  readonly files?: Array<StateFile>
   /** Is told every effect but those of the protocol itself. Default nobody. */
   readonly told?: (effect: LeasedQuorumEffect, state: LeasedQuorumState) => void
 }
@@ -37,12 +46,15 @@ export class LeasedContender implements Contender<LeaseMessage> {
   readonly #context: NodeContext<LeaseMessage>
   readonly #stopMillisMax: number
   readonly #told: (effect: LeasedQuorumEffect, state: LeasedQuorumState) => void
+  readonly #files: Array<StateFile> | undefined
+  readonly #wallAheadMillis: number
   #state: LeasedQuorumState
 
   constructor(
     context: NodeContext<LeaseMessage>,
     nowMillis: number,
     {
+      files,
       listVersion = 0,
       nameless,
       stopMillisMax,
@@ -54,13 +66,16 @@ export class LeasedContender implements Contender<LeaseMessage> {
     this.#context = context
     this.#stopMillisMax = stopMillisMax
     this.#told = told
-    const promised = context.disk.get("promised") ?? 0
+    this.#files = files
+    this.#wallAheadMillis = context.wallMillis - nowMillis
+    const file = files?.[context.disk.get("file") ?? -1]
     this.#state = startLeasedQuorum({
       self: context.id,
       members: voters,
       listVersion,
       timing,
-      promised,
+      promised: file?.promised ?? context.disk.get("promised") ?? 0,
+      voted: file?.voted,
       nowMillis,
       run: nameless ? "" : runName(context.wallMillis, context.random.next())
     })
@@ -115,7 +130,7 @@ export class LeasedContender implements Contender<LeaseMessage> {
 
   /** As in the shell, a step counts only once its promise is on disk. */
   #apply(event: LeasedQuorumEvent): void {
-    const [state, effects] = stepLeasedQuorum(this.#state, event)
+    const [state, effects] = stepLeasedQuorum(this.#state, event, clockTerm(event.nowMillis + this.#wallAheadMillis))
     if (effects.length === 0) {
       this.#state = state
       return
@@ -124,9 +139,10 @@ export class LeasedContender implements Contender<LeaseMessage> {
       this.#state = state
       for (const effect of effects) this.#do(effect)
     }
-    const promise = effects.find(({ _tag }) => _tag === "Persist")
-    if (promise?._tag === "Persist") this.#context.sync("promised", promise.promised, settle)
-    else settle()
+    const promise = effects.findLast(({ _tag }) => _tag === "Persist")
+    if (promise?._tag !== "Persist") settle()
+    else if (this.#files === undefined) this.#context.sync("promised", promise.promised, settle)
+    else this.#context.sync("file", this.#files.push(promise) - 1, settle)
   }
 
   #do(effect: LeasedQuorumEffect): void {

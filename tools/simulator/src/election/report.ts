@@ -1,5 +1,6 @@
 /** Runs every scenario many times and sums up what each strategy showed. */
 import { changingVoters, missedFirstList, runVoters } from "../voters/run.ts"
+import { anyDeploy, runAnyDeploy } from "./anyDeploy.ts"
 import { deploys, runDeploy } from "./deploys.ts"
 import type { ElectionMeasure } from "./measure.ts"
 import { runElection, strategies, type Strategy, timing } from "./run.ts"
@@ -108,6 +109,10 @@ export const electionReport = function* (options: ElectionReportOptions): Genera
   }
   for (const scenario of [changingVoters, missedFirstList]) yield* changingVotersRows(scenario, options)
   yield* deployRows(options)
+  const { firstSeed, nodes = 5, runs, scenario = anyDeploy, strategy = "leased" } = options
+  if (scenario !== anyDeploy || strategy !== "leased" || nodes !== 5) return
+  const measures = Array.from({ length: runs }, (_, index) => runAnyDeploy(firstSeed + index))
+  yield summarize(measures, { scenario, nodes, strategy }, firstSeed)
 }
 
 /** Each deploy has its own number of nodes. */

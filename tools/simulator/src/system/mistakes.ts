@@ -3,7 +3,7 @@
 /** Replaces `right` with `wrong` in the file with this ending. */
 export interface Mistake {
   /** Default: `replicas`. */
-  readonly workload?: "tenants" | "votes"
+  readonly workload?: "tenants" | "votes" | "operatedLead" | "operatedShards"
   readonly file: string
   readonly right: string
   readonly wrong: string
@@ -79,6 +79,36 @@ export const mistakes = {
     file: "/runtime/election/namedNotes.ts",
     right: "opened === term",
     wrong: "true"
+  },
+  "epochs-without-clock": {
+    workload: "operatedLead",
+    file: "/strategies/lease/LeaseElection.ts",
+    right: "Math.floor(yield* Clock.currentTimeMillis)",
+    wrong: "0"
+  },
+  "terms-without-clock": {
+    workload: "operatedShards",
+    file: "/leadership/core/clockTerm.ts",
+    right: "seconds > 0",
+    wrong: "false"
+  },
+  "blind-vote": {
+    workload: "operatedLead",
+    file: "/leasedQuorum/core/blankVoter.ts",
+    right: "awaited.length > 0 ||",
+    wrong: ""
+  },
+  "no-wait-after-restore": {
+    workload: "operatedLead",
+    file: "/contender/observe.ts",
+    right: "if (state.highestEpoch === 0)",
+    wrong: "if (true)"
+  },
+  "unrecorded-lease": {
+    workload: "operatedShards",
+    file: "/coordinator/takeTerms.ts",
+    right: "Math.max(Duration.toMillis(earlier.lasting), isComplete ? 0 : leaseMillis)",
+    wrong: "leaseMillis"
   }
 } satisfies Record<string, Mistake>
 

@@ -5,7 +5,9 @@ import type * as Api from "../entries/election.ts"
 import { checkLeaders, type LeaderEvent, type LeaderReport, missingLeader } from "../promises/leader.ts"
 import type { Workload } from "../Workload.ts"
 import type { Process } from "../world/Process.ts"
+import type { World } from "../world/World.ts"
 import { drawManner, endAs, passes, untilSigterm, UserError } from "./misbehave.ts"
+import { longLeaseFactor, Operations } from "./Operations.ts"
 import { drawPlace } from "./place.ts"
 
 /** What the processes of a run share. */
@@ -21,13 +23,15 @@ interface Run {
   readonly probes: Map<Process, () => void>
 }
 
-/** The workload. */
-export const lead: Workload<typeof Api> = {
+const workload = (isOperated: boolean): Workload<typeof Api> => ({
   entry: new URL("../entries/election.ts", import.meta.url),
   setUp: (world) => {
     const { random, timeline } = world
-    const { hosts, leader, leaseName, optionsOf } = drawPlace(world, 0.25)
+    const { hosts, leader, leaseName, optionsOf } = drawPlace(world, isOperated ? 0.5 : 0.25)
     const leaseMillis = random.pick([1000, 2000, 4000])
+    const target = { hosts, leaseMillis, hasStore: leaseName !== undefined, restoresLive: true }
+    const operations = isOperated ? new Operations(world, target) : undefined
+    const longestMillis = isOperated ? longLeaseFactor * leaseMillis : leaseMillis
     const handOverMillis = random.pick([500, 1500, 5000])
     const handleShare = random.pick([0, 0.5, 1])
     const events: Array<LeaderEvent> = []
@@ -43,11 +47,15 @@ export const lead: Workload<typeof Api> = {
     return {
       hosts,
       leaseName,
-      leaseMillis,
+      leaseMillis: isOperated ? 2 * leaseMillis : leaseMillis,
       stopMillis: 2 * handOverMillis,
-      recoveryMillis: 2 * handOverMillis + 6 * leaseMillis + 5000,
+      recoveryMillis: 2 * handOverMillis + 6 * longestMillis + 5000,
       main: (process, api) => {
-        const options = { ...optionsOf(process), lease: leaseMillis, handOver: handOverMillis }
+        const options = {
+          ...optionsOf(process),
+          lease: operations?.leaseMillis ?? leaseMillis,
+          handOver: handOverMillis
+        }
         return (random.chance(handleShare) ? useHandle : useLead)(run, process, api, options)
       },
       leader,
@@ -55,9 +63,38 @@ export const lead: Workload<typeof Api> = {
         world.alive.length === hosts.length && world.alive.every((process) => run.stuck.has(process))
           ? undefined
           : missingLeader(events, sinceMillis, leaseMillis),
-      violations: () => checkLeaders(events, leaseMillis)
+      violations: () => checkLeaders(withoutForgotten(events, world, operations, longestMillis), longestMillis)
     }
   }
+})
+
+/** The workload. */
+export const lead = workload(false)
+
+/** The same among `Operations`. */
+export const operatedLead = workload(true)
+
+/**
+ * Leaves out the overlap that the guarantees allow after a restore: the forgotten leader may finish its lease beside a
+ * successor that has never seen that lease.
+ */
+const withoutForgotten = (
+  events: ReadonlyArray<LeaderEvent>,
+  { store }: World,
+  operations: Operations | undefined,
+  leaseMillis: number
+): ReadonlyArray<LeaderEvent> => {
+  let newest: LeaderEvent | undefined
+  return events.filter((event) => {
+    if (event._tag !== "Leads") return true
+    if (newest === undefined || event.token >= newest.token) newest = event.token === newest?.token ? newest : event
+    if (event.token >= newest.token) return true
+    const isAfterRestore = operations?.liveRestoresMillis.some(
+      (at) => at <= event.at && event.at < at + 1.1 * leaseMillis
+    )
+    const hasLedBefore = events.some(({ at, token }) => token === event.token && at < (newest?.at ?? 0))
+    return !(isAfterRestore === true && hasLedBefore && !store.hasShown(newest.process, event.token))
+  })
 }
 
 /** A process that is paused cannot report, so each new leader makes all others report. */

@@ -5,6 +5,9 @@ import type { World } from "../world/World.ts"
 /** The name of every simulated election. */
 const name = "app"
 
+/** Where a peer keeps its votes. */
+export const stateFile = "/state/votes"
+
 /** Draws a place and adds its machines. In the store, a process holds the lease under its own name. */
 export const drawPlace = (world: World, peersShare: number) => {
   const hasStore = !world.random.chance(peersShare)
@@ -23,9 +26,7 @@ export const drawPlace = (world: World, peersShare: number) => {
     optionsOf: (process: Process) => ({
       name,
       logger: loggerOf(process, onLog(process)),
-      ...(hasStore
-        ? { store: world.store.url, self: process.name }
-        : { peers, self: process.host.name, stateFile: "/state/votes" })
+      ...(hasStore ? { store: world.store.url, self: process.name } : { peers, self: process.host.name, stateFile })
     })
   }
 }

@@ -13,6 +13,7 @@ import type { Workload } from "../Workload.ts"
 import type { Process } from "../world/Process.ts"
 import type { World } from "../world/World.ts"
 import { untilSigterm } from "./misbehave.ts"
+import { longLeaseFactor, Operations } from "./Operations.ts"
 import { drawPlace } from "./place.ts"
 import { Client } from "./shards/Client.ts"
 import { Ledger } from "./shards/Ledger.ts"
@@ -27,13 +28,14 @@ const keys = Array.from({ length: shardCount }, (_, shard) => {
   return `key${number}`
 })
 
-/** The workload. */
-export const shards: Workload<typeof Api> = {
+const workload = (isOperated: boolean): Workload<typeof Api> => ({
   entry: new URL("../entries/shards.ts", import.meta.url),
   setUp: (world) => {
-    const { hosts, leader, leaseName, optionsOf } = drawPlace(world, 0.25)
+    const { hosts, leader, leaseName, optionsOf } = drawPlace(world, isOperated ? 0.5 : 0.25)
     const { options, ...settings } = drawSettings(world, leaseName !== undefined)
     const { handOverMillis, hasState, leaseMillis } = settings
+    const target = { hosts, leaseMillis, hasStore: leaseName !== undefined, restoresLive: false }
+    const operations = isOperated ? new Operations(world, target) : undefined
     const shared = { ...settings, keys, ledger: new Ledger(world.addServer("database")), probes: new Map() }
     const events: Array<HistoryEvent> = []
     const clients = new Map<Process, Client>()
@@ -42,13 +44,14 @@ export const shards: Workload<typeof Api> = {
       hosts,
       leader,
       leaseName,
-      leaseMillis,
+      leaseMillis: isOperated ? 2 * leaseMillis : leaseMillis,
       stopMillis: 2 * handOverMillis,
-      recoveryMillis,
+      recoveryMillis: recoveryMillis + (isOperated ? 4 * longLeaseFactor * leaseMillis : 0),
       main: async (process, api) => {
         const member = { ...shared, process, record: recorder(process, events) }
         const place = leaseName === undefined ? {} : { host: process.host.address }
-        const joined = await join(member, api, { ...optionsOf(process), ...options, ...place })
+        const lease = operations?.leaseMillis ?? leaseMillis
+        const joined = await join(member, api, { ...optionsOf(process), ...options, ...place, lease })
         if (joined === undefined) return
         const client = new Client(member, joined.running)
         clients.set(process, client)
@@ -66,7 +69,13 @@ export const shards: Workload<typeof Api> = {
       violations: () => checkHistory({ shards: shardCount, hasState, events, stored: shared.ledger.stored })
     }
   }
-}
+})
+
+/** The workload. */
+export const shards = workload(false)
+
+/** The same among `Operations`. */
+export const operatedShards = workload(true)
 
 /** Calls every shard once, in a turn of the process. */
 const burst = (process: Process, client: Client): Promise<unknown> => {

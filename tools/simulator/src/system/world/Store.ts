@@ -1,6 +1,6 @@
 /** The model of a lease store: `LeaseStore.layerMemory` on a server. Its client is `entries/modelStore.ts`. */
 import { LeaseStore } from "@coterie/election/internal/LeaseStore"
-import { Effect } from "effect"
+import { Effect, Predicate } from "effect"
 
 import type { Process } from "./Process.ts"
 import type { Server } from "./Server.ts"
@@ -11,12 +11,16 @@ export type StoreOperation<A> = (store: LeaseStore["Service"]) => Effect.Effect<
 /** Runs an operation at the server. After a rejection, it may have run or may still run. */
 export type StoreRequest = <A>(operation: StoreOperation<A>) => Promise<A>
 
+const emptyStore = () => Effect.runSync(Effect.provide(LeaseStore, LeaseStore.layerMemory))
+
 /** The store of a world. */
 export class Store {
   /** The option `store` that reaches it. */
   readonly url = "rqlite:http://store.invalid:4001"
   readonly server: Server
-  readonly #data = Effect.runSync(Effect.provide(LeaseStore, LeaseStore.layerMemory))
+  #data = emptyStore()
+  #history: Array<StoreOperation<unknown>> = []
+  readonly #seen = new Set<string>()
 
   constructor(server: Server) {
     this.server = server
@@ -24,11 +28,31 @@ export class Store {
 
   /** Runs an operation at once, as only the harness can. */
   peek<A>(operation: StoreOperation<A>): A {
+    this.#history.push(operation)
     return Effect.runSync(operation(this.#data))
+  }
+
+  /** Puts the store back to when this share of its operations had run. 0 empties it. */
+  restore(share: number): void {
+    this.#data = emptyStore()
+    this.#history = this.#history.slice(0, share * this.#history.length)
+    for (const operation of this.#history) Effect.runSyncExit(operation(this.#data))
+  }
+
+  /** Whether a process has read a lease with this epoch. */
+  hasShown(process: string, epoch: number): boolean {
+    return this.#seen.has(`${process} ${epoch}`)
   }
 
   /** The connection of a process. */
   connect(client: Process): StoreRequest {
-    return (operation) => this.server.request(client, () => this.peek(operation))
+    const note = (result: unknown) => {
+      if (Predicate.hasProperty(result, "epoch")) this.#seen.add(`${client.name} ${Number(result.epoch)}`)
+    }
+    return (operation) => {
+      const response = this.server.request(client, () => this.peek(operation))
+      void response.then(note, () => {})
+      return response
+    }
   }
 }
