@@ -11,6 +11,11 @@ import { timing } from "./run.ts"
 /** The name of the scenario. */
 export const anyDeploy = "any deploy, lost files"
 
+interface Settings {
+  readonly voters: ReadonlyArray<string>
+  readonly leaseMillis: number
+}
+
 const members = ["a", "b", "c", "d", "e"]
 const leasesMillis = [timing.leaseMillis, timing.leaseMillis, 20_000]
 
@@ -20,8 +25,8 @@ export type BrokenRule = "refusal" | "longerLease"
 /** Runs one seed. The operator never empties all files of a list, and the lists of a deploy share a voter with a file. */
 export const runAnyDeploy = (seed: number, without?: BrokenRule): ElectionMeasure => {
   const files: Array<StateFile> = []
-  const deployed = new Map<string, { readonly voters: ReadonlyArray<string>; readonly leaseMillis: number }>()
-  const world = new World<LeaseMessage, LeasedContender>({
+  const deployed = new Map<string, Settings>()
+  const world: World<LeaseMessage, LeasedContender> = new World({
     seed,
     members,
     link: calm,
@@ -41,14 +46,14 @@ export const runAnyDeploy = (seed: number, without?: BrokenRule): ElectionMeasur
   const pass = (millis: number) => world.run(world.now + millis)
   const diskOf = (id: string) => world.seats[members.indexOf(id)]?.disk
   const fileOf = (id: string) => files[diskOf(id)?.get("file") ?? -1]
-  const draw = () => {
+  const draw = (): Settings => {
     const voters = members.filter(() => random.chance(0.65))
     return { voters: voters.length > 0 ? voters : ["a"], leaseMillis: random.pick(leasesMillis) }
   }
   const first = draw()
 
   /** Returns false if the node refuses to start. It then runs on with its earlier settings, as after a rollback. */
-  const replace = (id: string, next: typeof first): boolean => {
+  const replace = (id: string, next: Settings): boolean => {
     const voted = fileOf(id)?.voted
     const isVoter = next.voters.includes(id)
     if (without !== "refusal" && isVoter && voted !== undefined && mayElectApart(voted, { ...next, listVersion: 0 }))
