@@ -10,9 +10,21 @@ export const describeMistakes = (
   spec: CommandSpec.Spec,
   errors: ReadonlyArray<CliError.NonShowHelpErrors>
 ): ReadonlyArray<string> => {
+  const successors = errors.flatMap((error) => successorOf(spec, error) ?? [])
+  if (successors.length > 0) return successors
   // After an unknown command, all of its flags are unknown too.
   const unknown = errors.find(({ _tag }) => _tag === "UnknownSubcommand")
   return (unknown === undefined ? errors : [unknown]).map((error) => describeMistake(spec, error))
+}
+
+/** Names what has replaced a command or flag of 1.8. */
+const successorOf = (spec: CommandSpec.Spec, error: CliError.NonShowHelpErrors): string | undefined => {
+  if (error._tag === "UnknownSubcommand" && error.subcommand === "store" && spec.path.length === 1)
+    return "the command store is now called engine"
+  if (error._tag !== "UnrecognizedOption") return undefined
+  if (error.option === "--completions") return "--completions is now the command completion"
+  const hasFolder = spec.flags.some(({ name }) => name === "folder")
+  return error.option === "--directory" && hasFolder ? "--directory is now called --folder" : undefined
 }
 
 const describeMistake = (spec: CommandSpec.Spec, error: CliError.NonShowHelpErrors): string => {

@@ -2,7 +2,7 @@
 import type { RunShard, ShardOwn } from "../host/shardWork.ts"
 import type { ShardsOptions } from "../model/ShardsOptions.ts"
 
-/** Options of a kind's `layer`. A kind has its `name` and `shards` already. */
+/** Options of a kind's `layer`. Leave out `name` and `shards`, which it takes from the kind. */
 export type ShardsOptionsInput<R = ShardOwn> = (typeof ShardsOptions)["~type.make.in"] & {
   /**
    * The work of one shard. It is interrupted when the shard leaves, and restarted when it fails. It may end early: its
