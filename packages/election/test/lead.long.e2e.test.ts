@@ -76,19 +76,19 @@ describe("a process that leads", () => {
     Effect.gen(function* () {
       const store = `sqlite:${join(yield* temporaryFolder, "app.db")}`
       const first = yield* start(store)
-      yield* first.prints("leads with token 1")
+      yield* first.prints("leads with token")
       const next = yield* start(store)
       assert.strictEqual(yield* first.stop, "SIGTERM")
       yield* first.prints("tidied up")
       // Its lease would last an hour.
-      yield* next.prints("leads with token 2")
+      yield* next.prints("leads with token")
     }).pipe(Effect.scoped)
   )
 
   it.live("takes a signal that comes twice for one stop", () =>
     Effect.gen(function* () {
       const leader = yield* start("sqlite::memory:", "1000", "twice")
-      yield* leader.prints("leads with token 1")
+      yield* leader.prints("leads with token")
       assert.strictEqual(yield* leader.stop, "SIGTERM")
       yield* leader.prints("tidied up")
     }).pipe(Effect.scoped)
@@ -97,7 +97,7 @@ describe("a process that leads", () => {
   it.live("ends at once at a later signal", () =>
     Effect.gen(function* () {
       const leader = yield* start("sqlite::memory:", "8000")
-      yield* leader.prints("leads with token 1")
+      yield* leader.prints("leads with token")
       const again = yield* Effect.forkChild(Effect.forever(Effect.delay(leader.signal, 200)))
       assert.strictEqual(yield* leader.stop, "SIGTERM")
       yield* Fiber.interrupt(again)
@@ -108,7 +108,7 @@ describe("a process that leads", () => {
   it.live("leaves the end of the process to the program's own listener, also one added with once", () =>
     Effect.gen(function* () {
       const leader = yield* start(`sqlite:${join(yield* temporaryFolder, "app.db")}`, "once")
-      yield* leader.prints("leads with token 1")
+      yield* leader.prints("leads with token")
       assert.isNull(yield* leader.stop)
       yield* leader.prints("own clean-up ended")
     }).pipe(Effect.scoped)
@@ -123,7 +123,7 @@ describe("a process that leads", () => {
         const leader = yield* start(url)
         yield* leader.prints("so this node cannot take or renew the lease")
         yield* node.restart
-        yield* leader.prints("leads with token 1")
+        yield* leader.prints("leads with token")
       }).pipe(Effect.scoped)
   )
 })

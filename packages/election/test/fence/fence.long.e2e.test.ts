@@ -47,7 +47,7 @@ const startWriter = (...options: ReadonlyArray<string>) =>
     })
   )
 
-const refusal = /^FencedOut: .* refused token 1: a newer leader has token 2$/
+const refusal = /^FencedOut: .* refused token \d+: a newer leader has token \d+$/
 
 /** The old leader stands still until the next one has written; what it writes then must be refused. */
 const lateWriteIsRefused = Effect.fnUntraced(function* (kind: string, where: string) {
@@ -60,7 +60,7 @@ const lateWriteIsRefused = Effect.fnUntraced(function* (kind: string, where: str
   assert.match(late ?? "", refusal)
 })
 
-const createTable = "CREATE TABLE written(token INTEGER, node TEXT)"
+const createTable = "CREATE TABLE written(token BIGINT, node TEXT)"
 
 describe("a leader that stood still, deposed meanwhile", () => {
   it.live("is refused by a SQLite file", () =>

@@ -50,7 +50,7 @@ describe.skipIf(!requireEngine("postgres", "an application's PostgreSQL").availa
           Effect.promise(() => pool.connect()),
           (client) => Effect.sync(() => client.release())
         )
-        assert.strictEqual(yield* tokenAt(pool), 1)
+        const token = yield* tokenAt(pool)
         assert.deepStrictEqual([pool.totalCount, pool.waitingCount, pool.ending], [1, 0, false])
 
         yield* server.query("ALTER ROLE app PASSWORD 'second'")
@@ -61,7 +61,7 @@ describe.skipIf(!requireEngine("postgres", "an application's PostgreSQL").availa
           times: 5,
           schedule: Schedule.spaced("50 millis")
         })
-        assert.strictEqual(lease?.epoch, 1)
+        assert.strictEqual(lease?.epoch, token)
       })
     )
 

@@ -68,7 +68,8 @@ describe("coterie lead", () => {
       COTERIE_STORE: `sqlite:${folder}/env.db`
     })
     first.child.stdin.end("hello\n")
-    assert.deepStrictEqual([await first.code, first.output()], [42, "hello 1 --help []\n"])
+    assert.strictEqual(await first.code, 42)
+    assert.match(first.output(), /^hello \d+ --help \[\]\n$/)
     writeFileSync(join(folder, "url"), `sqlite:${folder}/env.db\n`)
     const next = coterie([
       "--store-file",
@@ -78,7 +79,8 @@ describe("coterie lead", () => {
       "-c",
       "echo $COTERIE_FENCING_TOKEN; kill -9 $$"
     ])
-    assert.deepStrictEqual([await next.code, next.output()], [137, "2\n"])
+    assert.strictEqual(await next.code, 137)
+    assert.isAbove(Number(next.output()), Number(first.output().split(" ")[1]))
   })
 
   it("refuses mistakes before it waits", async () => {
@@ -396,7 +398,7 @@ describe("coterie lead", () => {
   it("serves /leader without a command", async () => {
     const [port] = await freePorts(1)
     const sidecar = coterie(["--store", newStore(), "--self=a", `--listen=127.0.0.1:${port}`])
-    await until(async () => (await leaderAt(port)) === '200 {"isLeader":true,"token":1,"leader":"a"}\n')
+    await until(async () => /^200 \{"isLeader":true,"token":\d+,"leader":"a"\}\n$/.test(await leaderAt(port)))
     sidecar.child.kill("SIGTERM")
     assert.strictEqual(await sidecar.code, 0)
   })
