@@ -121,15 +121,13 @@ describe("an agent that stops without a drain", () => {
           )
           return { services, scope }
         })
-      const nodes = [yield* start(0), yield* start(1)]
+      const nodes = [yield* start(0), yield* start(1), yield* start(2)]
       const whoLeads = Effect.map(
         Effect.suspend(() => Effect.forEach(nodes, ({ services }) => services.election.isLeader)),
         (leads) => nodes.find((_, index) => leads[index] === true)
       )
       const old = yield* eventually(whoLeads, (node) => node !== undefined)
       if (old === undefined) return assert.fail("nobody leads")
-      // Only now: a bid for the first term waits half a lease for a node that missed it while starting.
-      nodes.push(yield* start(2))
       for (const { services } of nodes)
         yield* eventually(services.election.leadership, ({ leader }) => leader !== undefined)
       yield* Scope.close(old.scope, Exit.void)

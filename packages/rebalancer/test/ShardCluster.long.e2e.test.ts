@@ -60,7 +60,10 @@ describe.for(["a store", "peers"] as const)("with %s", (place) => {
     // Among peers, the smallest name leads.
     if (place === "a store") await until(() => a.ask("leads"))
     const b = await start("b", { kinds: rooms })
+    // The first election among peers needs all of them.
+    const idle = place === "peers" ? await start("c") : undefined
     expect(await b.ask("call", "rooms")).toBe("rooms at b")
+    await idle?.end("SIGTERM")
     const c = await start("c", { kinds: rooms })
     await c.ask("ready")
     await b.end("SIGKILL")

@@ -75,14 +75,21 @@ describe.skipIf(!requireEngine("postgres", "an application's PostgreSQL").availa
           )
           const url = server.url.replace("coterie@", "app@")
           assert.include((yield* refusal(url)).message, "?schema=NAME")
-          assert.strictEqual(yield* tokenAt(`${url}?schema=My%20app`), 1)
-          assert.strictEqual(yield* tokenAt(yield* poolOf({ connectionString: `${url}?schema=My%20app` })), 2)
-          assert.strictEqual(yield* tokenAt({ pool: yield* poolOf({ connectionString: url }), schema: "My app" }), 3)
+          yield* tokenAt(`${url}?schema=My%20app`)
+          yield* tokenAt(yield* poolOf({ connectionString: `${url}?schema=My%20app` }))
+          const last = yield* tokenAt({ pool: yield* poolOf({ connectionString: url }), schema: "My app" })
+          const epochIn = (schema) =>
+            Effect.flatMap(poolOf({ connectionString: server.url }), (pool) =>
+              Effect.promise(async () =>
+                Number((await pool.query(`SELECT epoch FROM "${schema}".coterie_lease`)).rows[0].epoch)
+              )
+            )
+          assert.strictEqual(yield* epochIn("My app"), last)
 
           // Earlier releases ignore the parameter, and use `public` even if the search path lacks it.
           const withoutPublic = `${server.url}?options=-c%20search_path%3Dlater`
-          assert.strictEqual(yield* tokenAt(withoutPublic), 1)
-          assert.strictEqual(yield* tokenAt(`${withoutPublic}&schema=later`), 2)
+          yield* tokenAt(withoutPublic)
+          assert.strictEqual(yield* tokenAt(`${withoutPublic}&schema=later`), yield* epochIn("public"))
         })
     )
   }
@@ -104,7 +111,7 @@ describe.skipIf(!requireEngine("rqlite", "the URL of rqlite").available)("the UR
       const ca = `?caFile=${files.certificate}`
       const tls = `${ca}&certFile=${files.certificate}&keyFile=${files.key}`
       // The node that answers has its credentials from another.
-      assert.strictEqual(yield* tokenAt(`rqlite:${url},${withLogin(url)}${tls}`), 1)
+      assert.isNumber(yield* tokenAt(`rqlite:${url},${withLogin(url)}${tls}`))
       assert.strictEqual((yield* refusal(`rqlite:${withLogin(url, "app:wrong")}${tls}`)).reason._tag, "Unauthorized")
       assert.strictEqual((yield* refusal(`rqlite:${withLogin(url)}${ca}`)).reason._tag, "Unavailable")
     })

@@ -140,6 +140,10 @@ describe("decisions on the voters' disks", () => {
     Effect.gen(function* () {
       const { membershipOf, start } = yield* makeCluster
       const agents = [yield* start("a"), yield* start("b")]
+      // The first election needs c too.
+      const third = yield* start("c")
+      yield* leaderOf([...agents, third])
+      yield* third.stop
       const document = yield* VersionedDocument.make({
         name: "decisions-full",
         schema: Schema.Json,

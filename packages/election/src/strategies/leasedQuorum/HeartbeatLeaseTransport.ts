@@ -64,6 +64,7 @@ const Messages = Schema.Array(
       asker: run,
       ...claiming,
       wasBlank: Schema.optionalKey(Schema.Boolean),
+      earlierLeaseMillis: Schema.optionalKey(millis),
       lastingMillis,
       waitsFor: Schema.optionalKey(NodeId),
       rival: Schema.optionalKey(run),
@@ -84,10 +85,10 @@ const closingMillis = 1000
 
 /**
  * A beat times out after one round. Losing a renewal that way costs little, but a lost bid or release would leave votes
- * granted to a node that does not lead.
+ * granted to a node that does not lead. A voter without a promise needs responses, however slow they are.
  */
 const needsOwnCall = (message: LeaseMessage): boolean =>
-  message._tag === "Release" || (message._tag === "Request" && message.kind === "bid")
+  message._tag === "Release" || (message._tag === "Request" && (message.kind === "bid" || message.asksBack === true))
 
 /** Carries lease messages on the heartbeats of `HeartbeatMembership`. */
 export const HeartbeatLeaseTransport = {

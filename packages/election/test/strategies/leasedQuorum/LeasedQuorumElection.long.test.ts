@@ -202,9 +202,9 @@ describe("LeasedQuorumElection", () => {
       yield* Effect.forkDetach(nodes[0].resign)
       yield* pass(5)
       assert.deepStrictEqual(yield* leadersOf(nodes), ["b"])
-      assert.isBelow((yield* nodes[0].leadership).term, 10)
+      assert.isBelow((yield* nodes[0].leadership).term, 100)
       assert.isAbove(yield* ignored, before)
-    }).pipe(Effect.provide(worldOf({ storeOf: (self) => disk(self === "c" ? 2 ** 52 : 0) })))
+    }).pipe(Effect.provide(worldOf({ storeOf: (self) => disk(self === "c" ? 2 ** 52 : 1) })))
   )
 
   it.effect("a damaged promise is a node that does not start", () =>

@@ -113,10 +113,17 @@ describe("lists of voters", () => {
   it.effect("that differ elect only where a majority of a list has that very list", () =>
     Effect.gen(function* () {
       const start = yield* makeFleet
-      const first = yield* start("n1", ["n1", "n2"])
       const other = yield* start("n2", ["n1", "n2", "n3"])
       const third = yield* start("n3", ["n1", "n2", "n3"])
-      const leaderAt = ({ election }: typeof first) => election?.leadership ?? Effect.die("no election")
+      const leaderAt = ({ election }) => election?.leadership ?? Effect.die("no election")
+      // The first election needs n1 with the same list.
+      yield* Effect.scoped(
+        Effect.andThen(
+          start("n1", ["n1", "n2", "n3"]),
+          eventually(leaderAt(third), ({ leader }) => leader !== undefined)
+        )
+      )
+      const first = yield* start("n1", ["n1", "n2"])
       yield* eventually(leaderAt(third), ({ leader }) => leader === "n2")
       // n1 is smaller, and no vote of theirs goes to it.
       yield* eventually(leaderAt(other), ({ leader }) => leader === "n2")

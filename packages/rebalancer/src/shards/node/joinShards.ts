@@ -29,7 +29,7 @@ export const joinShards = Effect.fnUntraced(function* <State, R, R2>(
   const node = yield* nodeShards(timing)
   if (node.timing.leaseMillis !== timing.leaseMillis)
     yield* Effect.logWarning(
-      `the coordinator ignores the interval and wait of the shards ${name}, because it uses those of the first Shards or ShardDirectory in this process. Give them all the same values, or start these shards first`
+      `the coordinator ignores the interval of the shards ${name}, because it uses that of the first kind or ShardDirectory in this process. Give them all the same interval, or start these shards first`
     )
   const hosted = yield* hostWork({ ...options, self: election.self, leaseMillis: timing.leaseMillis }, code)
   const { copies, work } = hosted

@@ -38,13 +38,13 @@ const secretRow = "SELECT holder FROM coterie_lease WHERE name = '#secret'"
 
 describe("a store that forgets", () => {
   it("gets its secret back, and tokens go on rising", async () => {
-    const { runs, sql, start, warnings } = hostsHere()
+    const { runs, sql, start } = hostsHere()
     const a = await start("a")
     await start("b")
     await until(() => runs("a") === 2 && runs("b") === 2)
     const secret = sql(secretRow)
     sql("DELETE FROM coterie_lease")
-    await until(() => warnings.some((warning) => warning.includes("was forgotten")))
+    await until(() => sql(secretRow).length > 0)
     await a.stop()
     await until(() => runs("b") === 4)
     assert.lengthOf(secret, 1)

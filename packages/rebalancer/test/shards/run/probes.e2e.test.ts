@@ -18,7 +18,7 @@ it("a process is ready from its first placement until it drains, and its port an
   for (const path of ["/", "/metrics", "/v1/shards"]) assert.strictEqual(await status(probes, path), 404)
   assert.strictEqual(await status(probes, "/health/live", "POST"), 404)
 
-  await start("b", { peers })
+  for (const self of ["b", "c"]) await start(self, { peers })
   await untilStatus(probes, "/health/ready", 200)
   await a.drain()
   assert.deepStrictEqual([await status(probes, "/health/live"), await status(probes, "/health/ready")], [200, 503])

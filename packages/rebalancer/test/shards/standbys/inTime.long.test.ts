@@ -9,7 +9,7 @@ import { count, finish, makeShardsCluster, until } from "../../support/shardProc
 
 /** Three voters whose shards take 7 s to load. */
 const makeCluster = Effect.fnUntraced(function* (nodes: ReadonlyArray<string> = ["a", "b", "c"]) {
-  const cluster = yield* makeShardsCluster(nodes)
+  const cluster = yield* makeShardsCluster(nodes, 1)
   const loaded = new Map<string, number>()
   const stateAt = (self: string): ShardState<number> => ({
     open: (shard) =>

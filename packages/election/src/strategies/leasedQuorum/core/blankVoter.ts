@@ -6,11 +6,13 @@
  *
  * 1. Every other voter has had no promise at some moment since this one started. Then none of them leads with a vote that
  *    this one has forgotten, and it votes at once. So a cluster's first election needs all of its voters.
- * 2. A voter with the same settings has a promise. The cluster exists, and this one waits as after any restart.
+ * 2. A voter with the same settings has a promise. The cluster exists, and this one waits as after any restart. If that
+ *    voter last voted under a longer lease, this one waits out that lease.
  *
  * A sitting leader gets the vote at once, so that a new voter does not interrupt its term: while its lease runs, no
  * other leader exists.
  */
+import { outlastMillis } from "./leaseAcceptor.ts"
 import { nothing, request, type Step } from "./leaseBid.ts"
 import type { LeasedQuorumState } from "./leasedQuorumState.ts"
 import type { LeaseMessage } from "./leaseMessages.ts"
@@ -40,7 +42,10 @@ export const hearWhileBlank = (
     return [state, queries(isNews && message.kind === "query" && !message.asksBack ? [from] : [], { asksBack: true })]
   }
   if (message.asker !== state.run || !state.awaited.includes(from)) return [state, nothing]
-  const informed = message.promised > 0 ? { ...state, acceptor: { ...state.acceptor, isUnsure: false } } : state
+  const earlierEndMillis = state.startedMillis + outlastMillis(message.earlierLeaseMillis ?? 0, state.timing)
+  const bootUntilMillis = Math.max(state.acceptor.bootUntilMillis, earlierEndMillis)
+  const informed =
+    message.promised > 0 ? { ...state, acceptor: { ...state.acceptor, isUnsure: false, bootUntilMillis } } : state
   if (message.promised > 0 && message.wasBlank !== true) return [informed, nothing]
   const awaited = state.awaited.filter((id) => id !== from)
   const others = state.members.filter((id) => id !== state.self)

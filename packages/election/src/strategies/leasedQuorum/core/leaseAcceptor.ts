@@ -29,6 +29,8 @@ export interface LeaseAcceptor {
    * copied machine the other process may have lent this vote to a later leader.
    */
   readonly bootUntilMillis: number
+  /** The lease under which it last voted, if that is longer than its own. Other voters may still be using that one. */
+  readonly earlierLeaseMillis: number | undefined
   readonly startedBlank: boolean
   /** It has no promise, and does not know whether it has lost one: see `blankVoter.ts`. */
   readonly isUnsure: boolean
@@ -44,17 +46,21 @@ export interface LeaseTiming {
   readonly guardMillis: number
 }
 
+/** How long to wait until a lease of so many ms has ended on every clock. */
+export const outlastMillis = (millis: number, { guardMillis, leaseMillis }: LeaseTiming): number =>
+  (millis * (leaseMillis + guardMillis)) / leaseMillis
+
 /** A fresh or restarted acceptor. It waits out the longer of its lease and the one under which it last voted. */
 export const startAcceptor = (
   { promised, voted }: { readonly promised: number; readonly voted?: VotedUnder | undefined },
   nowMillis: number,
-  { guardMillis, leaseMillis }: LeaseTiming
+  timing: LeaseTiming
 ): LeaseAcceptor => ({
   promised,
   grant: undefined,
   reserve: undefined,
-  bootUntilMillis:
-    nowMillis + (Math.max(leaseMillis, voted?.leaseMillis ?? 0) * (leaseMillis + guardMillis)) / leaseMillis,
+  bootUntilMillis: nowMillis + outlastMillis(Math.max(timing.leaseMillis, voted?.leaseMillis ?? 0), timing),
+  earlierLeaseMillis: voted !== undefined && voted.leaseMillis > timing.leaseMillis ? voted.leaseMillis : undefined,
   startedBlank: promised === 0,
   isUnsure: promised === 0,
   lastingMillis: voted?.lastingMillis,
@@ -110,6 +116,7 @@ export const decideGrant = (
       },
       reserve: undefined,
       isUnsure: false,
+      earlierLeaseMillis: request.kind === "renew" ? undefined : acceptor.earlierLeaseMillis,
       lastingMillis: lastingAfter(acceptor, request)
     },
     "granted"

@@ -69,8 +69,12 @@ const lastHolder = ({ acceptor: { grant }, contacts }: LeasedQuorumState): strin
   return lastSeenMillis > grant.expiresAtMillis ? undefined : grant.holder
 }
 
-/** Whether a member does not stand aside, did not step down lately, and can save promises. */
-export const isWilling = (state: LeasedQuorumState, id: string, nowMillis: number): boolean =>
-  id === state.self
-    ? !state.cannotSave && !state.standsAside && nowMillis >= state.unwillingUntilMillis
-    : (state.peers.get(id)?.willing ?? true)
+/**
+ * Whether a member does not stand aside, did not step down lately, and can save promises. One that cannot save the
+ * leader's epoch does not respond to its renewals.
+ */
+export const isWilling = (state: LeasedQuorumState, id: string, nowMillis: number): boolean => {
+  if (id === state.self) return !state.cannotSave && !state.standsAside && nowMillis >= state.unwillingUntilMillis
+  const { answeredAtMillis = nowMillis, willing = true } = state.peers.get(id) ?? {}
+  return willing && (state.role._tag !== "Holder" || nowMillis - answeredAtMillis < state.timing.deadAfterMillis)
+}

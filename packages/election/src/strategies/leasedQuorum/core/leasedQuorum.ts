@@ -371,7 +371,7 @@ const answerTo = (
   const yields = yieldsVote(state, nowMillis)
   const waitsFor = awaitedClaim(state, nowMillis)?.holder
   const mayVote = !yields && waitsFor === undefined && !isBooting(state.acceptor, nowMillis)
-  const { isUnsure, lastingMillis, promised } = state.acceptor
+  const { earlierLeaseMillis, isUnsure, lastingMillis, promised } = state.acceptor
   const answer: LeaseAnswer = {
     _tag: "Answer",
     kind: asked.kind,
@@ -390,6 +390,7 @@ const answerTo = (
     ...(waitsFor === undefined ? {} : { waitsFor }),
     ...(yields ? { yields } : {}),
     ...(state.heardWhileBlank.get(from) === asked.run && asked.kind === "query" && { wasBlank: true }),
+    ...(earlierLeaseMillis !== undefined && { earlierLeaseMillis }),
     ...(verdict === "granted" && lastingMillis !== undefined && { lastingMillis })
   }
   return [state, [{ _tag: "Send", to: from, message: answer }]]

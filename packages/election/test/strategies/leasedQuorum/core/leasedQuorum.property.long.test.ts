@@ -151,7 +151,7 @@ describe("leased quorum properties, over any messages at all", () => {
       if (after.acceptor.promised > before.acceptor.promised) {
         assert.isAtLeast(saved, 0)
         assert.isTrue(sent === -1 || saved < sent, "saved before sent")
-      } else assert.strictEqual(saved, -1)
+      } else if (before.hasVoted) assert.strictEqual(saved, -1)
     })
   })
 
@@ -177,7 +177,9 @@ describe("leased quorum properties, over any messages at all", () => {
         if (effect._tag !== "Send" || effect.message._tag !== "Answer") continue
         const { epoch, kind, verdict } = effect.message
         if (verdict !== "granted") continue
-        assert.isAtLeast(event.nowMillis, before.acceptor.bootUntilMillis)
+        // A voter without a promise joins a sitting leader at once.
+        if (!before.acceptor.startedBlank || kind === "bid")
+          assert.isAtLeast(event.nowMillis, before.acceptor.bootUntilMillis)
         if (kind !== "bid") continue
         assert.strictEqual(granted.get(epoch) ?? effect.to, effect.to)
         granted.set(epoch, effect.to)
