@@ -14,6 +14,7 @@ import type { Runtime } from "../../src/Feature.ts"
 import { coterie } from "../../src/main.ts"
 import { configFrom } from "../AgentConfig.ts"
 import { type AgentParts, AgentServices, builtInAgent } from "../builtInAgent.ts"
+import { temporaryFolder } from "../temporaryFolder.ts"
 
 type Groups = ConsensusGroups["Service"]
 type Config = Parameters<typeof configFrom>[0]
@@ -81,6 +82,7 @@ export const startFleet = Effect.fnUntraced(
   }: FleetOptions) {
     const world = Context.get(yield* Layer.build(InMemoryGroups.layer(worldOptions)), InMemoryGroups)
     const network = yield* makeMemoryNetwork
+    const stateFolder = yield* temporaryFolder
     const fleetScope = yield* Effect.scope
     const agents = new Map<
       string,
@@ -92,7 +94,7 @@ export const startFleet = Effect.fnUntraced(
     for (const node of nodes) {
       const config = yield* configFrom({
         cluster: "test",
-        node: { id: node, advertise: `http://${node}`, zone: node === "far" ? "remote" : "home" },
+        node: { id: node, stateFolder, advertise: `http://${node}`, zone: node === "far" ? "remote" : "home" },
         api: { ops: "127.0.0.1:0" },
         membership: {
           // Slow beats make hours pass quickly; a look is slower still.

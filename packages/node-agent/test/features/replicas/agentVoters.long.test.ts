@@ -35,7 +35,9 @@ it.effect("a voter is not decommissioned silently, and the command that the refu
 
 it.effect("replace takes the vote of a dead voter that only the list of agents knows", () =>
   Effect.gen(function* () {
-    const { cutOff, run, says } = yield* platformOn("n1", "n2", "n4")
+    const { cutOff, run, says, start, stop } = yield* platformOn(...three, "n4")
+    yield* Effect.forEach([...three, "n4"], stop)
+    yield* start("n1", "n2", "n4")
     yield* says("status", /coterie replace n3 --with NEW --dead/)
     assert.match(yield* run("replace n3 --with n4"), /^5: [^]*add --dead/)
     assert.match(yield* run("decommission n3 --dead"), /^5: [^]*coterie replace n3 --with n4 --dead/)

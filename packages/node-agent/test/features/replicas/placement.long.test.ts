@@ -62,7 +62,8 @@ const besideDisk = Effect.fnUntraced(function* (sizeBytes: number | undefined) {
   for (const replica of fleet.replicas) Object.assign(replica, { sizeBytes })
   const disk = { totalBytes: 1000, freeBytes: 1000 }
   fleet.state.faults["n4"] = { disk: async () => ({ ...disk }) }
-  const hasTaken = (step: string) => until(Effect.sync(fleet.steps), (all) => all.includes(`t1: ${step}`))
+  const hasTaken = (step: string) =>
+    until(Effect.sync(fleet.steps), (all) => all.some((one) => one.endsWith(`: ${step}`)))
   return { ...fleet, disk, hasTaken }
 })
 
