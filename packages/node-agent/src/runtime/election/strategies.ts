@@ -34,7 +34,7 @@ export const builtInStrategies = (agents: KeptAgents): Readonly<Record<string, E
     layer: (config) => {
       const layerFor = (own: OwnList) =>
         own.votes
-          ? Layer.provide(leased(config, termFloor(own)), changingVoters(agents))
+          ? Layer.provide(leased(config, own), changingVoters(agents))
           : followed(agents.config(), agents.part.joins && own.version === 0 ? undefined : own.list.version)
       return agents.canChange
         ? Layer.provideMerge(markFounder(agents), changingElection(agents, layerFor))
@@ -83,7 +83,7 @@ const followed = (config: RuntimeConfig, listVersion: number | undefined) => {
   )
 }
 
-const leased = (config: RuntimeConfig, floor: number) => {
+const leased = (config: RuntimeConfig, own: OwnList) => {
   const { cooldown, lease } = config.election
   return LeasedQuorumElection.layer({
     cooldown,
@@ -92,7 +92,7 @@ const leased = (config: RuntimeConfig, floor: number) => {
     defer: Duration.times(config.membership.interval, 0.5)
   }).pipe(
     Layer.provide(HeartbeatLeaseTransport.layer),
-    Layer.provide(promiseAtLeast(floor)),
+    Layer.provide(promiseAboveRecovery(own)),
     Layer.provide(storedPromise(config)),
     Layer.provide(layerSuspendClock),
     Layer.catchTag("PromiseStoreFailed", (failure) => Layer.effectContext(damaged(failure))),
@@ -112,13 +112,18 @@ const explainRefusal = (cause: Cause.Cause<AgentFailed>): Effect.Effect<never, A
 export const storedPromise = (config: RuntimeConfig): Layer.Layer<PromiseStore, AgentFailed> =>
   Layer.unwrap(Effect.map(openStateFolder(config), (folder) => FilePromiseStore.layer(join(folder, "promise.json"))))
 
-/** The floor needs no saving, because it is on disk with the list. */
-const promiseAtLeast = (floor: number) =>
+/**
+ * The floor needs no saving, because it is on disk with the list. Every quorum of a later list knows a higher term, so
+ * a voter that joins then stays without a promise, and need not wait as after a restart.
+ */
+const promiseAboveRecovery = (own: OwnList) =>
   Layer.effect(
     PromiseStore,
     PromiseStore.useSync((store) => ({
       ...store,
-      load: Effect.map(store.load, (promised) => Math.max(promised, floor))
+      load: Effect.map(store.load, (promised) =>
+        promised === 0 && own.list.version > termFloor(own) ? 0 : Math.max(promised, termFloor(own))
+      )
     }))
   )
 
