@@ -78,7 +78,7 @@ describe.skipIf(!requireEngine("etcd", "leases in etcd with users").available)("
     Effect.gen(function* () {
       const urls = urlsOf((yield* startEtcdCluster({ nodes: 1 })).nodes)
       const tokenOf = (options) =>
-        Election.use(({ whileLeader }) => whileLeader(LeaderLease.useSync(({ token }) => token))).pipe(
+        Election.use((election) => election.whileLeader(LeaderLease.useSync(({ token }) => token))).pipe(
           Effect.provide(Layer.provide(LeaseElection.layer({ name: "app", ...options }), layerEtcd({ urls })))
         )
       const first = yield* tokenOf({ self: "a", termsAbove: 1.8e9 })

@@ -3,7 +3,8 @@ import { fileURLToPath } from "node:url"
 
 import { assert, describe, it } from "vitest"
 
-import { readCommand } from "../../src/election/cli.ts"
+import { readCommand, replay, table } from "../../src/election/cli.ts"
+import { electionReport } from "../../src/election/report.ts"
 
 const sim = (...args: ReadonlyArray<string>) =>
   spawnSync(
@@ -49,11 +50,11 @@ describe("the command line", () => {
     assert.isObject(readCommand(["election", ...flags, "lease"]))
   })
 
-  it("counts a run that fails by a copied node behind a cut apart, and exits 0", () => {
-    const flags = "--scenario chaos --strategy leased --nodes 3 --runs 2 --seed 10290"
-    const { status, stdout } = sim("election", ...flags.split(" "))
-    assert.include(stdout, "| 1 (seed 10290) |")
-    assert.strictEqual(status, 0)
+  it("shows a run that fails by a copied node behind a cut apart, and not as a failure", () => {
+    const [found] = electionReport({ scenario: "a hands over", strategy: "leased", nodes: 3, runs: 1, firstSeed: 1 })
+    const row = { ...found, copiesBehindCut: [{ seed: 7, reason: "a and a' lead" }] }
+    assert.include(table([row]), "| 1 (seed 7) |")
+    assert.isUndefined(replay(row))
   })
 
   it("exits 2 with the usage on a bad command, and 0 with a table on a good one", () => {

@@ -331,7 +331,8 @@ describe.skipIf(!requireEngine("redis", "a store in one Redis").available)("a st
 
   it.live("refuses a renewal at a primary whose address has gone to its only replica", () =>
     Effect.gen(function* () {
-      const [old, next] = [yield* start("repl-diskless-sync-delay 0"), yield* start()]
+      const old = yield* start("repl-diskless-sync-delay 0")
+      const next = yield* start()
       let target = old
       const [port] = yield* Effect.promise(() => freePorts(1))
       const forward = (client) =>

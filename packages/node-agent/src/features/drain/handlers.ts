@@ -77,7 +77,7 @@ const versionsReport = Effect.gen(function* () {
     node: self,
     asOf: yield* asOf,
     // Without a leader, the version of the newest copy is reported.
-    version: Math.max(latest.version, ...answers.map(({ value = 0 }) => value)),
+    version: Math.max(latest.version, ...answers.map(({ value }) => value)),
     agents: found.toSorted((one, other) => (one.node < other.node ? -1 : 1))
   } satisfies VersionsReport
 })

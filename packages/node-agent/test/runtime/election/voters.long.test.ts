@@ -30,6 +30,8 @@ const makeWarnings = () => {
   return { count, layer: Logger.layer([logger]) }
 }
 
+const leaderAt = ({ election }) => election?.leadership ?? Effect.die("no election")
+
 /** Where the nodes stand as an agent explains it. */
 const standingsAt = ({ election }: AgentServices["Service"]) =>
   Effect.map(election?.explain ?? Effect.die("no election"), ({ members }) =>
@@ -115,7 +117,6 @@ describe("lists of voters", () => {
       const start = yield* makeFleet
       const other = yield* start("n2", ["n1", "n2", "n3"])
       const third = yield* start("n3", ["n1", "n2", "n3"])
-      const leaderAt = ({ election }) => election?.leadership ?? Effect.die("no election")
       // The first election needs n1 with the same list.
       yield* Effect.scoped(
         Effect.andThen(

@@ -123,7 +123,8 @@ export const coordinateShards = Effect.fnUntraced(function* (
       const effects = yield* driver.apply({ _tag: "Renewed", from, renewal })
       const decided = effects.find(({ _tag }) => _tag === "Answer")
       // While it resigns, the lease is still valid, but the record may already say that no lease is running.
-      return decided?._tag === "Answer" && (yield* isLeaseValid(lease)) && isLeading ? decided.answer : undefined
+      const mayAnswer = Effect.map(isLeaseValid(lease), (isValid) => isValid && isLeading)
+      return decided?._tag === "Answer" && (yield* mayAnswer) ? decided.answer : undefined
     }),
     mayStop: driver.until(() => !isLeading || latest === undefined || mayResign(latest.state)),
     read: (select) => Effect.map(nowMillis, (now) => (isLeading && latest ? select(latest.state, now) : undefined))

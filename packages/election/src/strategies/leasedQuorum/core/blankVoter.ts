@@ -39,7 +39,8 @@ export const hearWhileBlank = (
   // Only a response proves that the sender was blank after our start. Asking back saves waiting for the next round.
   if (message._tag === "Request") {
     const isNews = state.acceptor.isUnsure ? state.awaited.includes(from) : state.peers.get(from)?.withholds === true
-    return [state, queries(isNews && message.kind === "query" && !message.asksBack ? [from] : [], { asksBack: true })]
+    const mayAskBack = message.kind === "query" && message.asksBack !== true
+    return [state, queries(isNews && mayAskBack ? [from] : [], { asksBack: true })]
   }
   if (message.asker !== state.run || !state.awaited.includes(from)) return [state, nothing]
   const earlierEndMillis = state.startedMillis + outlastMillis(message.earlierLeaseMillis ?? 0, state.timing)
