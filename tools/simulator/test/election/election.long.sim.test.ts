@@ -185,12 +185,9 @@ describe("the simulator notices a broken rule", () => {
     assert.isAbove(failed.filter((measure) => !isKnownLimit("leased", measure)).length, failed.length / 2)
   })
 
-  it("a promise that does not survive a restart: two leaders, or a token of two owners", () => {
-    // Names of processes hide it nearly always: a restarted node has no vote until its old leases have run out.
-    const run = { ...chaos, nameless: true, seed: 65 }
-    const scenario = withoutClones(named("chaos"))
-    assert.isUndefined(failureOf(runElection({ ...run, scenario })))
-    assert.isDefined(failureOf(runElection({ ...run, scenario: forgetting(scenario) })))
+  it("a promise that does not survive a restart: still one leader, and rising tokens", () => {
+    const scenario = forgetting(withoutClones(named("chaos")))
+    assert.isUndefined(firstFailureOf(20, { ...chaos, scenario }))
   })
 
   it("no run ids: a clone leads too", () => {

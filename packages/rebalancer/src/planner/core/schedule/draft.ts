@@ -88,7 +88,7 @@ const maxMovesOf = ({ shards }: Layout, { maxMoves }: PlannerSettings): number =
 type Drafted = Omit<Task, "balanceSingly" | "fullestMin" | "imbalance" | "search">
 
 /** The moves towards `layout` that are possible and that one plan may hold. */
-export const draftOf = (
+const draftOf = (
   task: Drafted,
   { hasRuns = false, mended, sequence }: SearchOutcome,
   isWorthIt?: Allowance["isWorthIt"]
