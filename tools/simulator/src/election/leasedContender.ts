@@ -34,7 +34,7 @@ export interface LeasedContenderOptions {
   readonly listVersion?: number
   /**
    * Every state file of the run. A disk holds only numbers, so it has the index of its file under `file`. By default a
-   * disk has only the promise, as under 1.8.
+   * disk has only the promise, and epochs don't follow the clock, which would hide a broken rule.
    */
   readonly files?: Array<StateFile>
   /** Is told every effect but those of the protocol itself. Default nobody. */
@@ -130,7 +130,8 @@ export class LeasedContender implements Contender<LeaseMessage> {
 
   /** As in the shell, a step counts only once its promise is on disk. */
   #apply(event: LeasedQuorumEvent): void {
-    const [state, effects] = stepLeasedQuorum(this.#state, event, clockTerm(event.nowMillis + this.#wallAheadMillis))
+    const epochMin = this.#files === undefined ? 0 : clockTerm(event.nowMillis + this.#wallAheadMillis)
+    const [state, effects] = stepLeasedQuorum(this.#state, event, epochMin)
     if (effects.length === 0) {
       this.#state = state
       return

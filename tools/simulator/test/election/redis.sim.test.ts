@@ -18,9 +18,8 @@ describe.each(["sentinel", "cluster"])("a lease in servers that forget as Redis 
     }
   })
 
-  it.each(["confirmWrites", "waitOutVanished", "waitOutInherited", "tokensByTime"])(
-    "fails without the rule %s",
-    (rule) => assert.isTrue(fails({ topology, scenario: "forgetting", without: [rule] }))
+  it.each(["confirmWrites", "waitOutInherited", "tokensByTime"])("fails without the rule %s", (rule) =>
+    assert.isTrue(fails({ topology, scenario: "forgetting", without: [rule] }))
   )
 })
 

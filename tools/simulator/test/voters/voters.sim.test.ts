@@ -30,15 +30,15 @@ describe("while voters are replaced", () => {
 
 /** A seed that fails without the rule, and how. After a change to the simulation, search for new ones. */
 const failures: Record<Rule, readonly [seed: number, broken: RegExp, missesFirstList?: boolean]> = {
-  confirmedFirst: [246, /two lists have version/],
-  listOnDisk: [27, /leads with token \d+ after/],
+  confirmedFirst: [31, /two lists have version/],
+  listOnDisk: [1, /leads with token \d+ of/],
   oneVoterApart: [1, /comes up in term/],
   newTerm: [3, /comes up in term/],
-  sameListForVotes: [73, /leads with token \d+ after/],
-  sameListForNote: [46, /comes up in term/],
-  voteOfFolder: [17, /comes up in term/],
-  founderVotes: [7, /elect no leader/, true],
-  onlyFounder: [6, /leads with token \d+ after/, true]
+  sameListForVotes: [477, /and \w lead/],
+  sameListForNote: [12, /comes up in term/],
+  voteOfFolder: [48, /comes up in term/],
+  founderVotes: [1, /elect no leader/, true],
+  onlyFounder: [5, /leads with token \d+ after/, true]
 }
 
 it.each(rules)("the simulation fails without the rule %s, and passes with it", (without) => {

@@ -78,8 +78,7 @@ export class Client implements Contender<Message> {
   }
 
   #remember(reading: RedisReading): void {
-    const forgets = this.#without.includes("waitOutVanished") && reading.lease === undefined
     const told = this.#without.includes("waitOutInherited") ? { ...reading, writtenAt: reading.server } : reading
-    this.#memory = remember(forgets ? undefined : this.#memory, told, this.#nowMillis)
+    this.#memory = remember(this.#memory, told, this.#nowMillis)
   }
 }

@@ -13,7 +13,6 @@ import { empty, type Servers, servers } from "./Servers.ts"
 /** The store's rules. A run can leave some out, to show what they are for. */
 export type RedisRule =
   | "confirmWrites"
-  | "waitOutVanished"
   | "waitOutInherited"
   | "tokensByTime"
   /** Without it, a write also counts if all replicas have it that the process has seen. */

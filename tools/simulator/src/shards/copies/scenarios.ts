@@ -38,6 +38,8 @@ const scripted = (
   state: () => ({ ...usual, ...setup }),
   plan(stage) {
     const { data, watch, world } = stage
+    // A first election would need the absent voter too.
+    if (absent !== undefined) for (const { disk } of world.seats) disk.set("promised", 1)
     for (const id of world.members) if (id !== absent) world.at(world.random.between(0, 1000), () => world.start(id))
     const beginMillis = settledMillis + world.random.between(0, 2000)
     const endMillis = beginMillis + forMillis

@@ -14,7 +14,7 @@ import type { Process } from "../world/Process.ts"
 import type { World } from "../world/World.ts"
 import { untilSigterm } from "./misbehave.ts"
 import { longLeaseFactor, Operations } from "./Operations.ts"
-import { drawPlace } from "./place.ts"
+import { drawPlace, type loggerOf } from "./place.ts"
 import { Client } from "./shards/Client.ts"
 import { Ledger } from "./shards/Ledger.ts"
 import type { Member, Shards } from "./shards/Member.ts"
@@ -38,6 +38,7 @@ const workload = (isOperated: boolean): Workload<typeof Api> => ({
     const operations = isOperated ? new Operations(world, target) : undefined
     const shared = { ...settings, keys, ledger: new Ledger(world.addServer("database")), probes: new Map() }
     const events: Array<HistoryEvent> = []
+    const trials = watchTrials()
     const clients = new Map<Process, Client>()
     world.log("run", JSON.stringify({ hosts: hosts.length, leaseName, ...options }))
     return {
@@ -51,7 +52,9 @@ const workload = (isOperated: boolean): Workload<typeof Api> => ({
         const member = { ...shared, process, record: recorder(process, events) }
         const place = leaseName === undefined ? {} : { host: process.host.address }
         const lease = operations?.leaseMillis ?? leaseMillis
-        const joined = await join(member, api, { ...optionsOf(process), ...options, ...place, lease })
+        const own = optionsOf(process)
+        const logger = trials.watch(process, own.logger)
+        const joined = await join(member, api, { ...own, logger, ...options, ...place, lease })
         if (joined === undefined) return
         const client = new Client(member, joined.running)
         clients.set(process, client)
@@ -60,7 +63,7 @@ const workload = (isOperated: boolean): Workload<typeof Api> => ({
       missing: (at) => {
         const calm = { _tag: "Calm", at, processes: world.alive.map(({ name }) => name) } as const
         if (world.alive.length < hosts.length) return "a process has not started"
-        return missingService(events, calm, shardCount) ?? stalledChannel(events, calm)
+        return missingService(events, calm, shardCount, trials.cannotPass) ?? stalledChannel(events, calm)
       },
       whenRecovered: () => {
         events.push({ _tag: "CalmBurst", prefix: "burst", at: world.timeline.now })
@@ -76,6 +79,24 @@ export const shards = workload(false)
 
 /** The same among `Operations`. */
 export const operatedShards = workload(true)
+
+/** A process on probation gets only the shard that failed there. If its earlier work never ends, it runs none. */
+const watchTrials = () => {
+  const onProbation = new Set<unknown>()
+  const stuck = new Map<string, Process>()
+  return {
+    watch: (process: Process, logger: ReturnType<typeof loggerOf>) => ({
+      ...logger,
+      warn: (fields: Record<string, unknown>, message: string) => {
+        if (message.includes("only on trial")) onProbation.add(fields["node"])
+        if (message.startsWith("work goes on long after")) stuck.set(process.name, process)
+        logger.warn(fields, message)
+      }
+    }),
+    cannotPass: (name: string) =>
+      stuck.has(name) && (onProbation.has(name) || onProbation.has(stuck.get(name)?.host.name))
+  }
+}
 
 /** Calls every shard once, in a turn of the process. */
 const burst = (process: Process, client: Client): Promise<unknown> => {

@@ -11,7 +11,8 @@ export const recoveryMillis = 60_000
 export const missingService = (
   events: ReadonlyArray<HistoryEvent>,
   calm: EventOf<"Calm">,
-  shards: number
+  shards: number,
+  mayIdle: (process: string) => boolean = () => false
 ): string | undefined => {
   const inTime = events.filter(({ at }) => at >= calm.at && at <= calm.at + recoveryMillis)
   const writes = callsOf(inTime)
@@ -24,6 +25,6 @@ export const missingService = (
     const missing = Array.from({ length: shards }, (_, shard) => shard).filter((shard) => !served.has(shard))
     if (missing.length > 0) return `${process} could not write to shards ${missing.join(", ")}`
   }
-  const idle = calm.processes.find((process) => !writes.some(({ owner }) => owner === process))
+  const idle = calm.processes.find((process) => !mayIdle(process) && !writes.some(({ owner }) => owner === process))
   return idle === undefined ? undefined : `${idle} ran no shard`
 }
