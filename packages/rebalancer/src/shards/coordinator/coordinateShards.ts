@@ -58,6 +58,8 @@ export const coordinateShards = Effect.fnUntraced(function* (
   /** The latest leadership of this node. A leadership that continues it keeps its state. */
   let latest: Leadership | undefined
   let isLeading = false
+  /** The record says that no lease is running, so none may be given out, although the leadership has not ended yet. */
+  let isReleased = false
   const reporting = yield* reportOwners(() => (isLeading ? latest?.state : undefined))
 
   const perform = (
@@ -105,10 +107,13 @@ export const coordinateShards = Effect.fnUntraced(function* (
     latest = { lease, state, outranked, plan: yield* makeSpacePlanner }
     if (known !== undefined) yield* driver.apply({ _tag: "TermRose", term: taken.term })
     isLeading = true
+    isReleased = false
     yield* Effect.addFinalizer(
       Effect.fnUntraced(function* () {
         reporting(void (isLeading = false))
-        if (!Deferred.isDoneUnsafe(outranked) && haveAllLeasesEnded(state, yield* nowMillis)) yield* recordRelease
+        const now = yield* nowMillis
+        isReleased = !Deferred.isDoneUnsafe(outranked) && haveAllLeasesEnded(state, now)
+        if (isReleased) yield* recordRelease
       })
     )
     return yield* Effect.raceFirst(Deferred.await(outranked), watch(driver.apply))
@@ -122,9 +127,7 @@ export const coordinateShards = Effect.fnUntraced(function* (
       if (!isLeading) return undefined
       const effects = yield* driver.apply({ _tag: "Renewed", from, renewal })
       const decided = effects.find(({ _tag }) => _tag === "Answer")
-      // While it resigns, the lease is still valid, but the record may already say that no lease is running.
-      const mayAnswer = Effect.map(isLeaseValid(lease), (isValid) => isValid && isLeading)
-      return decided?._tag === "Answer" && (yield* mayAnswer) ? decided.answer : undefined
+      return decided?._tag === "Answer" && (yield* isLeaseValid(lease)) && !isReleased ? decided.answer : undefined
     }),
     mayStop: driver.until(() => !isLeading || latest === undefined || mayResign(latest.state)),
     read: (select) => Effect.map(nowMillis, (now) => (isLeading && latest ? select(latest.state, now) : undefined))

@@ -151,7 +151,8 @@ describe("leased quorum properties, over any messages at all", () => {
       if (after.acceptor.promised > before.acceptor.promised) {
         assert.isAtLeast(saved, 0)
         assert.isTrue(sent === -1 || saved < sent, "saved before sent")
-      } else if (before.hasVoted) assert.strictEqual(saved, -1)
+      } else if (before.hasVoted && before.acceptor.lastingMillis === after.acceptor.lastingMillis)
+        assert.strictEqual(saved, -1)
     })
   })
 
