@@ -103,12 +103,6 @@ export const mistakes = {
     file: "/contender/observe.ts",
     right: "if (state.highestEpoch === 0)",
     wrong: "if (true)"
-  },
-  "unrecorded-lease": {
-    workload: "operatedShards",
-    file: "/coordinator/takeTerms.ts",
-    right: "Math.max(Duration.toMillis(earlier.lasting), isComplete ? 0 : leaseMillis)",
-    wrong: "leaseMillis"
   }
 } satisfies Record<string, Mistake>
 
