@@ -131,7 +131,7 @@ export const tryKvNodes = (program: Program): Promise<void> =>
   })
 
 /**
- * Throws unless two agents with the guide's configuration share keys and settings, show a status, and empty a drained
+ * Throws unless three agents with the guide's configuration share keys and settings, show a status, and empty a drained
  * node.
  */
 export const tryKvAgents = (program: Program): Promise<void> =>
@@ -156,14 +156,15 @@ export const tryKvAgents = (program: Program): Promise<void> =>
     }
     const [a, endpoint] = await add("a", 0)
     const [b] = await add("b", 1)
+    const [c] = await add("c", 2)
     const [node, ...args] = program
     const command = (...words: ReadonlyArray<string>) =>
       run(node, [...args, ...words, "--endpoint", endpoint], folder).stdout
     await writeKeys(b)
-    await awaitOwners([a, b])
+    await awaitOwners([a, b, c])
     await eventually(() => request(b, "", '{"valueLengthMax":20}'))
     await awaitSettings(a)
     command("drain", "b", "--wait")
-    await awaitOwners([a, b], [a])
-    assert.match(command("status"), /^members +2 alive/m)
+    await awaitOwners([a, b, c], [a, c])
+    assert.match(command("status"), /^members +3 alive/m)
   })
