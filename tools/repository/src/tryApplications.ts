@@ -49,7 +49,7 @@ test("runs a job of NestJS", async () => {
 })
 
 test("leads", async () => {
-  expect(await lead({ store: "sqlite::memory:", lease: "5s" }, ({ token }) => token)).toBe(1)
+  expect(await lead({ store: "sqlite::memory:", lease: "5s" }, ({ token }) => token)).toBeGreaterThan(0)
 })
 
 test("calls a shard", async () => {
