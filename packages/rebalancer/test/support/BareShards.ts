@@ -7,16 +7,16 @@ import { makeClusterShards } from "../../src/shards/node/clusterShards.ts"
 import { makeLocalShards } from "../../src/shards/node/localShards.ts"
 
 export class BareShards extends Context.Service<BareShards, ShardsService>()("test/BareShards") {
-  static readonly layer = (options: Parameters<typeof makeClusterShards<unknown, never, never>>[0]) =>
+  static readonly layer = (options) =>
     Layer.effect(
       BareShards,
-      Effect.map(makeClusterShards(options), ({ shards }) => shards)
+      Effect.map(makeClusterShards<unknown, never, never>(options), ({ shards }) => shards)
     )
 
-  static readonly layerLocal = (options: Parameters<typeof makeLocalShards<unknown, never, never>>[0]) =>
+  static readonly layerLocal = (options) =>
     Layer.effect(
       BareShards,
-      Effect.map(makeLocalShards(options), ({ shards }) => shards)
+      Effect.map(makeLocalShards<unknown, never, never>(options), ({ shards }) => shards)
     )
 }
 

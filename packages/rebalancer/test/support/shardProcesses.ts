@@ -5,7 +5,7 @@ import { makeMemoryNetwork } from "@coterie/membership/testing"
 import { Context, Deferred, Duration, Effect, Fiber, Layer } from "effect"
 import { TestClock } from "effect/testing"
 
-import { Overrides, ShardDirectory, type ShardsOptionsInput } from "../../src/index.ts"
+import { Overrides, ShardDirectory } from "../../src/index.ts"
 import { BareShards } from "./BareShards.ts"
 
 /** How many shards there are. */
@@ -51,7 +51,7 @@ export const makeShardsCluster = Effect.fnUntraced(function* (voters: ReadonlyAr
   yield* Effect.addFinalizer(() => finish(Effect.all(processes, { concurrency: "unbounded" })))
 
   /** Starts a program that provides itself with the layer, as a process does. */
-  const start = Effect.fnUntraced(function* (self: string, options: Partial<ShardsOptionsInput> = {}) {
+  const start = Effect.fnUntraced(function* (self: string, options: Record<string, unknown> = {}) {
     const started = yield* Deferred.make<{
       readonly shards: BareShards["Service"]
       readonly directory: ShardDirectory["Service"]

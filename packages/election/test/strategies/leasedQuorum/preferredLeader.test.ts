@@ -24,7 +24,7 @@ const withVoters = (test) => {
         world,
         term: (id) => Effect.map(running.get(id).leadership, ({ term }) => term),
         /** Lets time pass, and returns who led, in order. "-" stands for no leader. */
-        watch: Effect.fnUntraced(function* (seconds) {
+        watch: Effect.fnUntraced(function* (seconds: number) {
           const seen = []
           for (let step = 0; step < seconds * 10; step++) {
             yield* world.advance(Duration.millis(100))

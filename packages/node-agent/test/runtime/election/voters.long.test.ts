@@ -30,7 +30,7 @@ const makeWarnings = () => {
   return { count, layer: Logger.layer([logger]) }
 }
 
-const leaderAt = ({ election }) => election?.leadership ?? Effect.die("no election")
+const leaderAt = ({ election }: AgentServices["Service"]) => election?.leadership ?? Effect.die("no election")
 
 /** Where the nodes stand as an agent explains it. */
 const standingsAt = ({ election }: AgentServices["Service"]) =>

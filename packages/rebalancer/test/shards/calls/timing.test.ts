@@ -11,7 +11,7 @@ import { count, finish, makeShardsCluster, until } from "../../support/shardProc
 const handOverMillis = 2000
 
 /** `a` runs all shards, `b` only calls, and `c` joins when a test says so. */
-const startWith = Effect.fnUntraced(function* (run: Parameters<typeof BareShards.layer>[0]["run"]) {
+const startWith = Effect.fnUntraced(function* (run: unknown) {
   const cluster = yield* makeShardsCluster(["a", "b", "c"], 1)
   const owner = yield* cluster.start("a", { run, handOver: handOverMillis })
   const { shards: caller } = yield* cluster.start("b")
