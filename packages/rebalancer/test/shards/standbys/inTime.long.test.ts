@@ -21,7 +21,7 @@ const makeCluster = Effect.fnUntraced(function* (nodes: ReadonlyArray<string> = 
     read: (shard) => shard
   })
   const start = (self: string, options: object = {}) =>
-    cluster.start(self, { run: () => Effect.void, state: stateAt(self), ...options } as object)
+    cluster.start(self, { run: () => Effect.void, state: stateAt(self), ...options })
   return { ...cluster, start, loaded }
 })
 
