@@ -64,7 +64,9 @@ export const runAnyDeploy = (seed: number, without?: BrokenRule): ElectionMeasur
     if (without === "longerLease" && file !== undefined)
       diskOf(id)?.set("file", files.push({ ...file, voted: { ...file.voted, leaseMillis: 0 } }) - 1)
     deployed.set(id, next)
+    // The manual says to delete the file of a removed voter.
     if (isVoter) world.start(id)
+    else diskOf(id)?.clear()
     return true
   }
 

@@ -8,7 +8,7 @@ import { hasAllSeeds } from "../seedCount.ts"
 const isLong = process.env["COTERIE_LONG"] === "1"
 
 /** One run of each takes seconds. */
-const slow = new Set(["replicas", "tenants", "votes"])
+const slow = new Set(["replicas", "tenants", "votes", "operatedShards"])
 const names = workloadNames.filter((name) => hasAllSeeds || !slow.has(name))
 
 /**
