@@ -36,6 +36,8 @@ export interface Feature {
   readonly config?: Sections
   /** Checks rules that relate several keys, once each key is valid. Returns `{ path, issue }` for each broken rule. */
   check?(config: RuntimeConfig, engines: Engines["Service"]): ReadonlyArray<Schema.FilterIssue>
+  /** Sentences for `config check` about a valid configuration that leaves something unprotected. */
+  notices?(config: RuntimeConfig, engines: Engines["Service"]): Promise<ReadonlyArray<string>>
   /**
    * The keys or sections that a reload may change, such as `locality.mode`. The layer applies them with `onReload`.
    * Other keys need a restart.
@@ -101,9 +103,10 @@ export interface TypedFeature<
   Provides,
   Needs,
   Parts
-> extends Omit<Feature, "check" | "config" | "elections" | "engines" | "layer"> {
+> extends Omit<Feature, "check" | "config" | "elections" | "engines" | "layer" | "notices"> {
   readonly config?: Keys
   check?(config: ConfigWith<NoInfer<Keys>>, engines: Engines["Service"]): ReadonlyArray<Schema.FilterIssue>
+  notices?(config: ConfigWith<NoInfer<Keys>>, engines: Engines["Service"]): Promise<ReadonlyArray<string>>
   readonly engines?: Kinds
   readonly elections?: Readonly<Record<Strategy, ElectionStrategy<ConfigWith<NoInfer<Keys>>>>>
   layer?(config: ConfigWith<NoInfer<Keys>>, parts: Parts): FeatureLayer<Provides, Needs>

@@ -1,4 +1,5 @@
 /** Commands about configuration files. They contact no agent. */
+import { isLoopback } from "@coterie/membership/internal/hostPort"
 import { Console, Effect, Schema } from "effect"
 
 import { secretFileNotices } from "../config/checks/secretFileNotices.ts"
@@ -31,7 +32,7 @@ const ConfigReport = Schema.Struct({
 export const checkConfig = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>, sources: ConfigSources) {
   const schema = configSchema(features)
   const { notices, problems } = yield* readConfig(schema, sources).pipe(
-    Effect.flatMap((loaded) => noticesOf(schema, loaded)),
+    Effect.flatMap((loaded) => noticesOf(features, schema, loaded)),
     Effect.map((notices) => ({ problems: [], notices })),
     Effect.catch((error) => Effect.succeed({ problems: error.problems, notices: [] }))
   )
@@ -43,12 +44,26 @@ export const checkConfig = Effect.fnUntraced(function* (features: ReadonlyArray<
 })
 
 const noticesOf = Effect.fnUntraced(function* (
+  features: ReadonlyArray<Feature>,
   schema: Schema.Codec<RuntimeConfig, unknown>,
   loaded: LoadedConfig<RuntimeConfig>
 ) {
   const onVoters = [noVoteNotice(loaded.config), manyVotersNotice(loaded.config)]
-  return [...onVoters.filter((notice) => notice !== undefined), ...(yield* secretFileNotices(schema, loaded))]
+  const engines = Object.fromEntries(features.flatMap((feature) => Object.entries(feature.engines ?? {})))
+  const ofFeatures = yield* Effect.promise(() =>
+    Promise.all(features.map(async (feature) => (await feature.notices?.(loaded.config, engines)) ?? []))
+  )
+  return [
+    ...[...onVoters, hostsNotice(loaded.config)].filter((notice) => notice !== undefined),
+    ...ofFeatures.flat(),
+    ...(yield* secretFileNotices(schema, loaded))
+  ]
 })
+
+const hostsNotice = ({ api }: RuntimeConfig): string | undefined =>
+  isLoopback(api.ops.host) || api.tokens_file !== undefined || api.hosts !== undefined
+    ? undefined
+    : "the API responds only under an address, localhost or this node's advertised name; list its other names in api.hosts"
 
 /** `coterie config show`: every value and where it was written, secrets as `***`. */
 export const showConfig = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>, sources: ConfigSources) {

@@ -219,6 +219,11 @@ export const agentCases = [
     "the CA of group g has not reached a"
   ],
   ["replicas.cannotConfine", { node: "a", cannotConfine: "install it" }, "a starts no confined replica: install it"],
+  [
+    "replicas.tenantUnconfined",
+    { node: "a", unconfined: [{ group: "g", profile: "default" }] },
+    "on a, the clients of g can read the other groups' files"
+  ],
   ["replicas.notRebuilt", round({ voters: [{ ...voter, health: { state: "damaged" } }] }), "too few voters"],
   [
     "replicas.unstable",

@@ -130,7 +130,7 @@ drain: { readinessDelay: 0s }
       assert.include(remote.stderr, "this can be changed from the node's own machine only, not from 10.88.0.2")
       assert.strictEqual((await ask(2, 2, undefined, "resume")).code, 0)
       assert.match(await send(0, 0, {}), /^200 /)
-      assert.match(await send(0, 0, { host: "shop.example" }), /^403 .*shop\.example/)
+      assert.match(await send(0, 0, { host: "shop.example" }), /^401 .*shop\.example/)
       assert.match(await send(1, 0, {}), /^401 .*from the node's own machine only, not from 10\.88\.0\.2/)
       const token = (await readFile(join(folder, "operator"), "utf8")).trim()
       const authorization = `Bearer ${token}`

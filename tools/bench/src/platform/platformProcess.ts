@@ -121,7 +121,7 @@ try {
   startNetwork()
   for (const path of [files, join(folder, "disks")]) fs.mkdirSync(path)
   execFileSync("mount", ["-t", "tmpfs", "tmpfs", join(folder, "disks")])
-  writeFiles(`init --platform ${engine} ${founders.map((id) => `--node ${id}=${addressOf(id)}`).join(" ")}`)
+  writeFiles(`init --platform ${engine} --plaintext ${founders.map((id) => `--node ${id}=${addressOf(id)}`).join(" ")}`)
   await Promise.all(founders.map(boot))
   await untilAtRest(0)
   await measure("start", async () => {

@@ -7,6 +7,7 @@ import { HttpRouter, HttpServerRequest, HttpServerRespondable, HttpServerRespons
 
 import { type ApiTokens, parseTokens } from "../../config/files/apiTokens.ts"
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
+import { hostOf } from "../../core/hostOf.ts"
 import { followFiles } from "../../runtime/credentials/followFiles.ts"
 import { Caller } from "../Caller.ts"
 import { MutationRefused } from "../problems.ts"
@@ -16,18 +17,19 @@ import { readAsking } from "./readCaller.ts"
 
 /** Guards every route that it is provided to. Fails with `AgentFailed` when the tokens cannot be read. */
 export const guardRoutes = (
-  { api, cluster }: RuntimeConfig,
+  config: RuntimeConfig,
   secretRoutes: ReadonlySet<string>,
   fileRoutes: ReadonlySet<string>
 ) =>
   HttpRouter.middleware(
     Effect.gen(function* () {
+      const { api, cluster } = config
       const tokens = yield* followTokens(api.tokens_file)
       const rules = {
         allowRemoteChanges: api.allowRemoteChanges,
         hasTokens: api.tokens_file !== undefined,
         cluster,
-        hosts: api.hosts,
+        hosts: [...(api.hosts ?? []), ...ownNames(config)],
         secretRoutes
       }
       return (handler) =>
@@ -46,6 +48,12 @@ export const guardRoutes = (
         })
     })
   ).layer
+
+/** The names that the operator has given this node. */
+const ownNames = ({ api, membership, node }: RuntimeConfig): ReadonlyArray<string> =>
+  [api.ops.host, hostOf(node.advertise), hostOf(membership.peers.find(({ id }) => id === node.id)?.address)].flatMap(
+    (name) => name?.replace(/\.$/, "") ?? []
+  )
 
 /** Tells the agent's own page whether a change would be refused, so that it can say so before its user tries. */
 const markReadOnly = (response: HttpServerResponse.HttpServerResponse, asking: Asking, rules: AccessRules) => {

@@ -39,7 +39,7 @@ const fields = {
   ),
   hosts: optional(
     listOf(HostName, 64),
-    "Host names under which the API answers, such as `coterie.example.com` or `*.example.com`. It refuses all other names, which prevents DNS rebinding. IP addresses and `localhost` always work."
+    "Further host names under which the API can be read without a token, such as `coterie.example.com` or `*.example.com`. IP addresses, `localhost` and the node's advertised name always work. The probes and `/metrics` respond under any name."
   ),
   allowPlaintext: withDefault(
     Switch,

@@ -1,4 +1,5 @@
 /** The engine etcd. */
+import { shellLine } from "@coterie/election/rules"
 import { Effect, Layer } from "effect"
 
 import { loginKeyNames } from "../../config/sections/engineKeys.ts"
@@ -39,6 +40,9 @@ export const etcd = defineEngine({
     configFor: (url, access) => ({ url, ...access }),
     account: "inGroup",
     needsDefragmentation: true,
+    clientCommands: (address, tls) => [
+      `${shellLine(["etcdctl", ...(tls ? ["--cacert", tls.ca, "--cert", tls.cert, "--key", tls.key] : [])])} --endpoints "$(${address})" put greeting hello`
+    ],
     profileFlags: (tls) => [
       // Without compaction, a group grows until it refuses writes.
       "--auto-compaction-retention=1h",

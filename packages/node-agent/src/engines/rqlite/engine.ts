@@ -1,4 +1,5 @@
 /** The engine rqlite. */
+import { shellLine } from "@coterie/election/rules"
 import { Effect, Layer } from "effect"
 
 import { loginKeyNames } from "../../config/sections/engineKeys.ts"
@@ -29,11 +30,20 @@ export const rqlite = defineEngine({
       ),
     account: {
       flag: "-auth",
-      usersFile: (username, password) => {
+      usersFile: (username, password, client) => {
         const perms = ["status", "ready", "query", "leader-ops", "join", "join-read-only", "remove", "load", "backup"]
-        return `${JSON.stringify([{ username, password, perms }], undefined, 2)}\n`
+        const forClient = { ...client, perms: ["status", "ready", "query", "execute", "backup"] }
+        return `${JSON.stringify([{ username, password, perms }, forClient], undefined, 2)}\n`
       }
     },
+    needsConfinement: true,
+    clientCommands: (address, tls, user) => [
+      [
+        shellLine(["curl", ...(tls ? ["--cacert", tls.ca, "--cert", tls.cert, "--key", tls.key] : [])]),
+        ...(user === undefined ? [] : [`-u ${user}`]),
+        `--json '["CREATE TABLE notes (text)"]' "$(${address} | cut -d, -f1)/db/execute"`
+      ].join(" ")
+    ],
     rights: "the permissions status and ready"
   },
   diagnosis: Effect.map(sessionLayer, ({ diagnosis }) => diagnosis),

@@ -23,7 +23,7 @@ export const initCommand = (features: ReadonlyArray<Feature>) =>
         "coterie init 10.0.0.1:2379": "Write the files for an etcd cluster",
         "coterie init valkey://10.0.0.1:6379 --cluster cache --folder /etc/coterie":
           "Choose the name and the directory",
-        "coterie init --platform etcd --tls --node n1=10.0.0.1 --node n2=10.0.0.2 --node n3=10.0.0.3":
+        "coterie init --platform etcd --node n1=10.0.0.1 --node n2=10.0.0.2 --node n3=10.0.0.3":
           "Write the files for three empty machines"
       }
     })

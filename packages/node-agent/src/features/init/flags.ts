@@ -40,8 +40,15 @@ export const initFlags = {
     Flag.withDescription("With --platform: a machine; repeat it for each, at least three times"),
     Flag.atLeast(0)
   ),
-  tls: onOff("tls", "With --platform: create a CA and certificates, and write one directory for each machine"),
-  confine: onOff("confine", "With --platform: show each replica only its own files; the machines need bubblewrap"),
+  tls: onOff("tls", "With --platform: create a CA and certificates, and one directory for each machine (the default)"),
+  plaintext: onOff(
+    "plaintext",
+    "With --platform: use no TLS, so that anyone on the network can read and write the groups"
+  ),
+  confine: onOff(
+    "confine",
+    "With --platform etcd: show each replica only its own files, as is always done for rqlite; needs bubblewrap"
+  ),
   program: textFlag("program", "PATH", "With --platform: the engine's program (default: its usual name, on PATH)"),
   replicaDirectory: textFlag(
     "replica-directory",
@@ -52,7 +59,7 @@ export const initFlags = {
   authFile: textFlag(
     "auth-file",
     "PATH",
-    "With --platform rqlite: write a file of users with the agents' account; PATH is its place on the machines"
+    "With --platform rqlite: write a file of users with the accounts of the agents and a client; PATH is its place on the machines"
   ),
   ...addressFlags
 }

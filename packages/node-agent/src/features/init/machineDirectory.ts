@@ -1,4 +1,4 @@
-/** The directory that `--tls` writes for each machine. It becomes that machine's /etc/coterie. */
+/** The directory that `init` and `join --tls` write for each machine. It becomes that machine's /etc/coterie. */
 import { join } from "node:path"
 
 import { shellLine } from "@coterie/election/rules"

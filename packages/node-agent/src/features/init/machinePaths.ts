@@ -1,4 +1,4 @@
-/** Where a machine keeps the files that `--tls` writes. */
+/** Where a machine keeps the files that `init` writes. */
 import { join, resolve } from "node:path"
 
 import { isLocal } from "./findMembers.ts"

@@ -2,7 +2,7 @@
 import { isIPv6 } from "node:net"
 import { join } from "node:path"
 
-import type { TlsFiles } from "../../runtime/engines/EngineAddress.ts"
+import type { EngineAddress, TlsFiles } from "../../runtime/engines/EngineAddress.ts"
 import { commonLines, membershipLines, quoted } from "./configText.ts"
 import { bare, isLocal } from "./findMembers.ts"
 import type { ListeningPlace } from "./listenHost.ts"
@@ -22,6 +22,9 @@ export interface Platform {
   readonly confines: boolean
   readonly account: PlatformAccount | undefined
   readonly tls: TlsFiles | undefined
+  /** `init` issues the certificates itself. */
+  readonly createsCa: boolean
+  readonly clientCommands: EngineAddress["clientCommands"]
   /** The lines that end each file. */
   readonly settings: ReadonlyArray<string>
 }

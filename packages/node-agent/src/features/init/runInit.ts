@@ -58,6 +58,7 @@ export const runInit = Effect.fnUntraced(
         "--node, --auth-file, --program, --replica-directory and --replica-ports need --platform ENGINE"
       )
     if (flags.tls) return yield* usageError("--tls needs --platform ENGINE; for a running engine, give --tls-ca")
+    if (flags.plaintext || flags.confine) return yield* usageError("--plaintext and --confine need --platform ENGINE")
     const { endpoints } = yield* readEndpoints(features, flags)
     if (endpoints.targets.some(isSocket)) return yield* usageError(needsTcp)
     const contact = yield* atAnyMember(endpoints, Effect.succeed)

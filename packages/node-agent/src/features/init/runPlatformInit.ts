@@ -24,6 +24,7 @@ import { configFile, tlsFilesIn, usualHome } from "./machinePaths.ts"
 import { platformAccount } from "./platformAccount.ts"
 import { type Platform, platformText, tokensFile } from "./platformText.ts"
 import { earlierStateNotes, leaderAdvice, replaceLines } from "./runInit.ts"
+import { confiningUnit } from "./systemdUnit.ts"
 import { writeAll } from "./writeAll.ts"
 
 const PlatformReport = Schema.Struct({
@@ -45,9 +46,9 @@ export const runPlatformInit = Effect.fnUntraced(function* (features: ReadonlyAr
   if (shapeAt(schema, ["replicas", "host"]) === undefined)
     return yield* usage("--platform needs the built-in host, which this program lacks")
   const platform = yield* readPlatform(features, flags)
-  const { cluster, places, tls } = platform
+  const { account, cluster, confines, createsCa, places, tls } = platform
   const inFolder = (name: string) => join(flags.folder, name)
-  const fileOf = (id: string) => inFolder(flags.tls ? join(id, configFile) : `coterie-${id}.yaml`)
+  const fileOf = (id: string) => inFolder(createsCa ? join(id, configFile) : `coterie-${id}.yaml`)
   const configs = places.map((place) => ({ path: fileOf(place.id), text: platformText(platform, place) }))
   for (const { text } of configs) yield* checkWritten(schema, parse(text))
   const token = newToken()
@@ -55,15 +56,26 @@ export const runPlatformInit = Effect.fnUntraced(function* (features: ReadonlyAr
   const secrets = Object.entries({
     [keysFile]: `${newSwimKey()}\n`,
     [tokensFile]: `${tokenLine(token, operator)}\n`,
-    ...platform.account?.files
+    ...account?.files
   }).map(([path, text]) => ({ path, text, isSecret: true }))
-  const common = [...secrets, { path: schemaFile, text: jsonSchemaText(schema) }]
-  const withCa = flags.tls ? yield* Effect.promise(() => import("./tlsLayout.ts")) : undefined
+  const common = [
+    ...secrets,
+    { path: schemaFile, text: jsonSchemaText(schema) },
+    // The unit that we ship forbids what bubblewrap does. A machine's directory has a unit anyway.
+    ...(confines && !createsCa ? [{ path: unitFile, text: confiningUnit }] : [])
+  ]
+  const withCa = createsCa ? yield* Effect.promise(() => import("./tlsLayout.ts")) : undefined
   const files =
     withCa === undefined
       ? [...configs, ...Array.from(common, (file) => ({ ...file, path: inFolder(file.path) }))]
       : yield* withCa.tlsLayout(flags.folder, platform, common)
-  yield* writeAll([...files, { path: tokenFile, text: `${token}\n`, isSecret: true }])
+  const ownSecrets = [
+    { path: tokenFile, text: `${token}\n`, isSecret: true },
+    ...(account?.client
+      ? [{ path: inFolder(clientPasswordFile), text: `${account.client.password}\n`, isSecret: true }]
+      : [])
+  ]
+  yield* writeAll([...files, ...ownSecrets])
   const report = {
     schema: "init-platform/v1",
     engine: platform.kind,
@@ -73,32 +85,55 @@ export const runPlatformInit = Effect.fnUntraced(function* (features: ReadonlyAr
       file: fileOf(id),
       endpoint: tls === undefined ? `127.0.0.1:${apiPort}` : `https://${host}:${apiPort}`
     })),
-    shared: flags.tls ? [] : secrets.map(({ path }) => inFolder(path)),
+    shared: createsCa ? [] : secrets.map(({ path }) => inFolder(path)),
     tokenFile,
     notes: [
       ...(tls === undefined ? [noTls] : []),
-      ...(flags.confine ? [confineNote(flags.tls)] : []),
-      ...authFileNotes(flags),
+      ...(confines ? [confineNote(createsCa ? undefined : inFolder(unitFile))] : []),
+      ...(createsCa ? authFileNotes(flags) : []),
       ...(yield* earlierStateNotes(cluster, places))
     ]
   } as const
   yield* printReport(PlatformReport, report, (paint) =>
     withCa === undefined
-      ? describePlatform(report, platform, paint)
-      : [...withCa.describeTlsLayout(flags.folder, places, tokenFile), ...noteLines(report.notes, paint)]
+      ? [...describePlatform(report, platform, paint), ...clientLines(flags.folder, platform)]
+      : [
+          ...withCa.describeTlsLayout(flags.folder, places, tokenFile),
+          ...clientLines(flags.folder, platform),
+          ...noteLines(report.notes, paint)
+        ]
   )
 })
 
 const operator = { name: "operator", role: "operator" } as const
 
-const noTls = "the replicas have no TLS, so anyone who reaches their ports can read and write; --tls sets it up"
+const noTls =
+  "the replicas have no TLS, so anyone who reaches their ports can read and write; without --plaintext, init sets it up"
 
-const confineNote = (hasUnit: boolean) =>
-  `install bubblewrap on each machine${hasUnit ? "" : "; in coterie.service, set RestrictNamespaces=user mnt, add @mount to SystemCallFilter, and remove RestrictSUIDSGID"}`
+const unitFile = "coterie.service"
 
-const authFileNotes = ({ authFile, tls }: InitFlags): ReadonlyArray<string> =>
+const clientPasswordFile = "client.password"
+
+const confineNote = (unit: string | undefined) =>
+  `install the package bubblewrap on each machine, which confines the replicas${unit === undefined ? "" : `; under systemd, use the unit ${unit}`}`
+
+const clientLines = (folder: string, { account, clientCommands, createsCa, tls }: Platform): ReadonlyArray<string> => {
+  const inFolder = (name: string) => join(folder, name)
+  const files = tls && {
+    ca: createsCa ? inFolder("ca.pem") : basename(tls.ca),
+    cert: createsCa ? inFolder("client.pem") : "client.pem",
+    key: createsCa ? inFolder("client.key") : "client.key"
+  }
+  const user = account?.client && `"${account.client.username}:$(${shellLine(["cat", inFolder(clientPasswordFile)])})"`
+  const commands = clientCommands?.("coterie group address NAME", files, user) ?? []
+  const title =
+    tls === undefined || createsCa ? "Connect a client:" : "Connect a client, with a certificate of your CA:"
+  return commands.length === 0 ? [] : [title, ...commands.map((line) => `  ${line}`)]
+}
+
+const authFileNotes = ({ authFile }: InitFlags): ReadonlyArray<string> =>
   Option.toArray(authFile)
-    .filter((path) => tls && dirname(path) !== usualHome)
+    .filter((path) => dirname(path) !== usualHome)
     .map((path) => `on each machine, move ${basename(path)} from its directory to ${path}`)
 
 const readPlatform = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>, flags: InitFlags) {
@@ -123,9 +158,11 @@ const readPlatform = Effect.fnUntraced(function* (features: ReadonlyArray<Featur
     program: Option.getOrUndefined(flags.program),
     flags: [...(engine.address?.profileFlags?.(tls) ?? []), ...(account?.flags ?? [])],
     defragments: engine.address?.needsDefragmentation === true,
-    confines: flags.confine,
+    confines: flags.confine || engine.address?.needsConfinement === true,
     account,
     tls,
+    createsCa: tls !== undefined && Option.isNone(flags.tlsCa),
+    clientCommands: engine.address?.clientCommands?.bind(engine.address),
     settings: [...replaceLines(features, true), ...(leaderAdvice(features)?.settings ?? [])]
   } satisfies Platform
 })
@@ -139,7 +176,9 @@ const readTls = Effect.fnUntraced(function* (flags: InitFlags) {
     )
   const given = [flags.tlsCa, flags.tlsCert, flags.tlsKey].filter(Option.isSome).map(({ value }) => value)
   const [ca, cert, key] = given
-  if (given.length === 0) return flags.tls ? tlsFilesIn(usualHome) : undefined
+  if (flags.plaintext && (flags.tls || given.length > 0))
+    return yield* usage("--plaintext switches TLS off, so it takes no --tls, --tls-ca, --tls-cert or --tls-key")
+  if (given.length === 0) return flags.plaintext ? undefined : tlsFilesIn(usualHome)
   if (flags.tls)
     return yield* usage("--tls creates a CA, and --tls-ca, --tls-cert and --tls-key are for your own; choose one way")
   if (ca === undefined || cert === undefined || key === undefined)
@@ -175,7 +214,7 @@ const describePlatform = (
   { tls }: Platform,
   paint: Paint
 ): ReadonlyArray<string> => {
-  const access = tls === undefined ? [] : ["--ca-file", basename(tls.ca), "--token-file", tokenFile]
+  const access = tls === undefined ? [] : [`COTERIE_CA_FILE=${basename(tls.ca)}`, `COTERIE_TOKEN_FILE=${tokenFile}`]
   return [
     `wrote ${plural(agents.length, "configuration")}, ${listed([...shared, tokenFile])}`,
     ...noteLines(notes, paint),
@@ -193,6 +232,7 @@ const describePlatform = (
           `Each machine needs ${tls.ca}, and its own certificate for servers and clients in ${tls.cert} and ${tls.key}.`
         ]),
     `Keep ${tokenFile} to yourself. Then create a group, ${tls === undefined ? `on ${agents[0]?.id}` : `with a copy of ${basename(tls.ca)} in this directory`}:`,
-    `  ${shellLine(["coterie", "--endpoint", agents[0]?.endpoint ?? "", ...access])} group create NAME`
+    `  ${shellLine(["export", `COTERIE_ENDPOINT=${agents[0]?.endpoint}`, ...access])}`,
+    "  coterie group create NAME"
   ]
 }

@@ -1,4 +1,4 @@
-/** The files of `init --platform --tls`: a CA, a client certificate, and a directory for each machine. */
+/** The files of `init --platform`: a CA, a client certificate, and a directory for each machine. */
 import { join } from "node:path"
 
 import { listed, shellLine } from "@coterie/election/rules"

@@ -17,6 +17,7 @@ export const processHost = defineFeature({
   reloadable: ["replicas.profiles"],
   commands: [acceptDiskCommand],
   check: hostProblems,
+  notices: async (config, engines) => (await import("./profileNotices.ts")).profileNotices(config, engines),
   rules: async () => (await import("./core/rules.ts")).hostRules,
   layer: async (config): Promise<Layer.Layer<ReplicaHost, AgentFailed, Runtime>> =>
     (await import("./layer.ts")).hostLayer(config)

@@ -38,13 +38,13 @@ import { type Hosted, hostedReplicas, type HostedReplicas } from "./hostedReplic
 import { diskOf, makeCpuMeter } from "./measure.ts"
 import { differsFromStart } from "./outdated.ts"
 import { isSuspended, memoryOf } from "./processes.ts"
-import { makeProfiles, type Runnable } from "./profiles.ts"
+import { makeProfiles, profileNameOf, type Runnable } from "./profiles.ts"
 import { purgeRemoved } from "./removedReplicas.ts"
 import type { HostParts, ReplicaHome } from "./replicaHome.ts"
 import { keyOf } from "./replicaRecord.ts"
 import { checkVersion } from "./replicaVersion.ts"
 import { makeStartGate, type StartGate } from "./startGate.ts"
-import { caExpiryOf, caProblemOf, platformCasOf } from "./tenancy.ts"
+import { caExpiryOf, caProblemOf, platformCasOf, seesOtherGroups } from "./tenancy.ts"
 import { tenantHost } from "./tenantHost.ts"
 
 export const hostLayer = (config: HostConfig) =>
@@ -126,15 +126,29 @@ const advertisedHost = Effect.fnUntraced(function* (config: HostConfig, { member
 
 const reportFindings = (
   node: string,
-  { profiles }: HostParts,
-  { unreadable }: HostedReplicas,
+  { engine, profiles }: HostParts,
+  { all, unreadable }: HostedReplicas,
   known: Effect.Effect<ReadonlyArray<Clone>>
 ) => {
   const cannotConfine = Effect.suspend(() => Effect.forEach(profiles.current().values(), profiles.sandboxOf)).pipe(
     Effect.match({ onSuccess: () => undefined, onFailure: ({ message }) => message })
   )
+  const unconfined = () =>
+    all().flatMap(({ home }) => {
+      const record = home.record()
+      const profile = profiles.current().get(profileNameOf(record))
+      return record.tenancy?.clientCa !== undefined && profile !== undefined && seesOtherGroups(engine, profile)
+        ? { group: record.group, profile: profileNameOf(record) }
+        : []
+    })
   const read = Effect.zipWith(known, cannotConfine, (clones, why) => ({
-    findings: applyRules(hostRules, { node, unreadable: unreadable(), clones, cannotConfine: why })
+    findings: applyRules(hostRules, {
+      node,
+      unreadable: unreadable(),
+      clones,
+      cannotConfine: why,
+      unconfined: unconfined()
+    })
   }))
   return Status.use((status) => status.reportFindings("host", { read }))
 }

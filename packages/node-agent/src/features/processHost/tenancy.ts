@@ -8,6 +8,7 @@ import { Clock, DateTime, Effect } from "effect"
 
 import { casIn, harmOf } from "../../runtime/credentials/tenantCas.ts"
 import type { EngineProcesses } from "../../runtime/engines/EngineHosting.ts"
+import type { Profile } from "./config.ts"
 import type { Profiles } from "./profiles.ts"
 import type { ReplicaRecord } from "./replicaRecord.ts"
 
@@ -44,6 +45,10 @@ export const caExpiryOf = Effect.fnUntraced(function* ({ tenancy }: ReplicaRecor
     ? undefined
     : DateTime.formatIsoDate(DateTime.makeUnsafe(millis))
 })
+
+/** Whether a client of the profile's replicas can read the other groups' files. */
+export const seesOtherGroups = (engine: EngineProcesses, { confine }: Profile): boolean =>
+  engine.clientsNameFiles === true && confine !== true
 
 /** The CAs that the profiles give to all of their groups, for clients and for peers. */
 export const platformCasOf = (engine: EngineProcesses, profiles: Profiles): Effect.Effect<string> =>

@@ -9,7 +9,7 @@ import { flagsFor } from "./core/flags.ts"
 import type { Hosted, HostedReplicas } from "./hostedReplicas.ts"
 import { isAlive, memoryOf } from "./processes.ts"
 import type { HostParts } from "./replicaHome.ts"
-import { clientCaPathIn, platformCasOf } from "./tenancy.ts"
+import { clientCaPathIn, platformCasOf, seesOtherGroups } from "./tenancy.ts"
 
 export const tenantHost = (
   parts: HostParts,
@@ -53,7 +53,7 @@ const describeProfile = async ({ engine, profiles }: HostParts, group: string, n
   )
   return {
     verifiesClients: clientCaPathIn(engine, profile.flags) !== undefined,
-    seesOtherGroups: engine.clientsNameFiles === true && profile.confine !== true,
+    seesOtherGroups: seesOtherGroups(engine, profile),
     namedFiles: found.flat()
   }
 }

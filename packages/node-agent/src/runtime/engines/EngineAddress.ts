@@ -118,5 +118,14 @@ export interface EngineAddress<Values = object> {
    * Where `init --platform` puts the agents' account: into the data of each group, or into a file of users that a flag
    * names.
    */
-  readonly account?: "inGroup" | { readonly flag: string; usersFile(username: string, password: string): string }
+  readonly account?:
+    | "inGroup"
+    | {
+        readonly flag: string
+        usersFile(username: string, password: string, client: Record<"password" | "username", string>): string
+      }
+  /** Its clients can name files on the machine, so `init --platform` sets `confine`. */
+  readonly needsConfinement?: boolean
+  /** The shell commands with which a client writes to the group whose URLs, separated by commas, `address` prints. */
+  clientCommands?(address: string, tls: TlsFiles | undefined, user: string | undefined): ReadonlyArray<string>
 }

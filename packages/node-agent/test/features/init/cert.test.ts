@@ -28,10 +28,10 @@ const workstation = () => {
 }
 
 it.skipIf(!hasOpenssl)(
-  "init --tls and join --tls write a whole directory for each machine, without the CA's key",
+  "init and join --tls write a whole directory for each machine, without the CA's key",
   async () => {
     const { certificate, folder, run, text, verify } = workstation()
-    await run(`init --platform rqlite --tls --auth-file /etc/coterie/auth.json ${three}`)
+    await run(`init --platform rqlite --auth-file /etc/coterie/auth.json ${three}`)
     await run("cert renew @/n1/node.pem @/n2/node.pem @/n3/node.pem --host platform.example")
     await run("join n4 --like @/n2/coterie.yaml --host 10.0.0.4 --tls")
     verify("-purpose sslserver -verify_ip fd00::3 n3/node.pem")
@@ -44,15 +44,16 @@ it.skipIf(!hasOpenssl)(
     assert.strictEqual(text("n4/auth.json"), text("n1/auth.json"))
     const secrets = globSync(`${folder}/**/{*.key,*.keys,*.password,*.token,auth.json}`)
     assert.deepStrictEqual(new Set(secrets.map((file) => statSync(file).mode & 0o777)), new Set([0o600]))
-    const unit = join(import.meta.dirname, "../../../../../deploy/systemd/coterie.service")
-    assert.strictEqual(text("n4/coterie.service"), readFileSync(unit, "utf8"))
+    assert.include(text("n4/coterie.service"), "RestrictNamespaces=user mnt")
   }
 )
 
 it("nodes on loopback addresses use their directories in place", async () => {
   const { folder, run, text } = workstation()
-  await run("init --platform etcd --tls --node n1=127.0.0.1 --node n2=127.0.0.2 --node n3=127.0.0.3")
+  await run("init --platform etcd --node n1=127.0.0.1 --node n2=127.0.0.2 --node n3=127.0.0.3")
   await run("join n4 --like @/n1/coterie.yaml --host 127.0.0.4 --tls")
+  const unit = join(import.meta.dirname, "../../../../../deploy/systemd/coterie.service")
+  assert.strictEqual(text("n4/coterie.service"), readFileSync(unit, "utf8"))
   for (const id of ["n2", "n4"]) {
     assert.include(await callProgram(`config check -c ${folder}/${id}/coterie.yaml`), { code: 0 })
     assert.include(text(`${id}/coterie.yaml`), `--peer-key-file=${folder}/${id}/node.key`)

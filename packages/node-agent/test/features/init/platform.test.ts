@@ -1,4 +1,4 @@
-import { readdir, readFile, stat } from "node:fs/promises"
+import { readdir, readFile, stat, writeFile } from "node:fs/promises"
 import { join } from "node:path"
 
 import { assert, it } from "@effect/vitest"
@@ -22,10 +22,11 @@ const inFolder = (test: (tools) => Promise<void>) =>
 
 it.live("init --platform writes files that an agent accepts, and a token that they know", () =>
   inFolder(async ({ config, folder, run, text }) => {
-    assert.match((await run(`init --platform etcd ${three}`)).out, /the replicas have no TLS/)
+    assert.match((await run(`init --platform etcd --plaintext ${three}`)).out, /the replicas have no TLS/)
     for (const id of ["n1", "n2", "n3"]) {
       const { code, err } = await callProgram(`config check -c ${folder}/coterie-${id}.yaml`)
       assert.strictEqual(code, 0, err)
+      assert.include(err, "replicas.profiles.default.flags require no certificate")
     }
     const { api, decommission, replicas } = await config("n2")
     assert.deepStrictEqual([api.ops, decommission.enabled, replicas.mode], ["127.0.0.1:7480", true, "act"])
@@ -34,7 +35,7 @@ it.live("init --platform writes files that an agent accepts, and a token that th
     assert.include(replicas.profiles.default.backup.directory, "/var/lib/coterie/backups")
     assert.include(await text("coterie.tokens"), hashToken((await text("operator.token")).trim()))
     assert.strictEqual((await stat(join(folder, "operator.token"))).mode & 0o777, 0o600)
-    assert.match((await run(`init --platform etcd ${three}`)).err, /already exist/)
+    assert.match((await run(`init --platform etcd --plaintext ${three}`)).err, /already exist/)
   })
 )
 
@@ -42,14 +43,44 @@ it.live.each(["etcd", "rqlite --auth-file /pki/users.json"])(
   "init --platform %s sets the agents' account up",
   (engine) =>
     inFolder(async ({ config, folder, run, text }) => {
-      assert.match((await run(`init --platform ${engine} ${three}`)).out, /together with .*coterie.password/)
+      assert.match(
+        (await run(`init --platform ${engine} --plaintext ${three}`)).out,
+        /together with .*coterie.password/
+      )
       const { backend, replicas } = await config("n1")
       assert.strictEqual((await stat(join(folder, backend.password_file))).mode & 0o777, 0o600)
       if (engine === "etcd") return assert.isTrue(replicas.host.createAccount)
       const password = (await text(backend.password_file)).trim()
       assert.include(JSON.parse(await text("users.json"))[0], { username: backend.username, password })
+      const client = { username: "client", password: (await text("client.password")).trim() }
+      assert.include(JSON.parse(await text("users.json"))[1], client)
       assert.deepStrictEqual(replicas.profiles.default.flags, ["-auth=/pki/users.json"])
     })
+)
+
+it.live.each([
+  ["etcd", "--client-cert-auth", /etcdctl --cacert \S+ca.pem --cert \S+client.pem --key \S+client.key --endpoints/],
+  ["rqlite", "-http-verify-client", /curl --cacert \S+ca.pem --cert \S+client.pem --key \S+client.key --json/]
+])("init --platform %s requires certificates by default, and prints a client's command", ([engine, flag, command]) =>
+  inFolder(async ({ folder, run, text }) => {
+    const nodes = "--node n1=127.0.0.1 --node n2=127.0.0.2 --node n3=127.0.0.3"
+    assert.match((await run(`init --platform ${engine} ${nodes}`)).out, command)
+    assert.include(parse(await text("n1/coterie.yaml")).replicas.profiles.default.flags, flag)
+    assert.notInclude((await callProgram(`config check -c ${folder}/n1/coterie.yaml`)).err, "replicas.profiles")
+  })
+)
+
+it.live.each(["--plaintext", tls])("init %s confines rqlite, and config check names a file that does not", (flags) =>
+  inFolder(async ({ config, folder, run, text }) => {
+    await run(`init --platform rqlite ${three} ${flags}`)
+    assert.isTrue((await config("n1")).replicas.profiles.default.confine)
+    assert.include(await text("coterie.service"), "RestrictNamespaces=user mnt")
+    if (flags === tls) return
+    await writeFile(`${folder}/old.yaml`, (await text("coterie-n1.yaml")).replace(/.*confine: true.*\n/, ""))
+    const { code, err } = await callProgram(`config check -c ${folder}/old.yaml`)
+    assert.strictEqual(code, 0, err)
+    assert.include(err, "replicas.profiles.default lacks confine: true")
+  })
 )
 
 it.live("join --like moves a file to a new machine, which votes only if asked to", () =>
@@ -90,6 +121,9 @@ it.live.each([
   [`init --platform etcd ${three} --auth-file /users.json`, "has no file of users"],
   [`init --platform rqlite ${three} --auth-file users.json`, "absolute path"],
   [`init ${three}`, "need --platform"],
+  ["init --plaintext", "need --platform"],
+  [`init --platform etcd ${three} --plaintext --tls`, "switches TLS off"],
+  [`init --platform etcd ${three} --plaintext ${tls}`, "switches TLS off"],
   ["join n4 --host 10.0.0.4", "need --like"],
   ["join n4 --like missing.yaml", "needs --host"],
   ["join n4 --like missing.yaml --host 10.0.0.4", "missing.yaml"]

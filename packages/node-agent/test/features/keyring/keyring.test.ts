@@ -98,11 +98,11 @@ describe("the keyring of an agent", () => {
           const body = { key: newSwimKey() }
           const install = yield* Effect.promise(() => postAs("agent.example", `${url}/v1/keyring/install`, body))
           assert.match(install, /^403 .*urn:coterie:mutation-refused/)
-          assert.include(install, '\\"agent.example\\" is not a name of this machine; use 127.0.0.1"')
+          assert.include(install, 'cannot be changed under the name \\"agent.example\\"; use 127.0.0.1"')
           const { rings } = (yield* send("/v1/keyring")).body as KeyringReport
           assert.lengthOf(rings[0]?.keys ?? [], 1)
         }),
-      { ...onSwim, api: { ops: "127.0.0.1:0", allowRemoteChanges: true } }
+      { ...onSwim, api: { ops: "127.0.0.1:0", allowRemoteChanges: true, hosts: ["agent.example"] } }
     )
   )
 

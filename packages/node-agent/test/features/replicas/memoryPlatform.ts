@@ -220,7 +220,7 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
       }),
     platformCas: async () => state.platformCas ?? "",
     describe: async (_, profile) => ({
-      profile: { verifiesClients: profile === "default", seesOtherGroups: false, namedFiles: [] },
+      profile: { verifiesClients: profile !== "open", seesOtherGroups: profile === "unconfined", namedFiles: [] },
       replicas: []
     })
   }

@@ -15,7 +15,7 @@ const soon = (holds) => until(Effect.sync(holds), Boolean)
 
 const platform = Effect.fnUntraced(function* (tenantHosts = [...three, "n4"]) {
   const fleet = yield* makeFleet("learner")
-  const profiles = Object.fromEntries(three.map((node) => [node, ["default", "open"]]))
+  const profiles = Object.fromEntries(three.map((node) => [node, ["default", "open", "unconfined"]]))
   Object.assign(fleet.state, { profiles, tenantHosts })
   yield* fleet.start(...three)
   yield* fleet.says("status", /on 3 nodes/)
@@ -60,13 +60,17 @@ it.effect("the CA and the limit follow a group to a new node, and through a lost
   }).pipe(quickly)
 )
 
-it.effect("a key, a client's certificate, an open profile and a limit below the data are refused", () =>
+it.effect("a key, a client's certificate, an open or unconfined profile and a limit below the data are refused", () =>
   Effect.gen(function* () {
     const { folder, replicas, request, run, says } = yield* platform()
     const create = (flags) => run(`group create acme ${flags}`)
     assert.include(yield* create(`--client-ca ${folder}/ca.key`), "holds a key")
     assert.include(yield* create(`--client-ca ${folder}/app.pem`), "is no CA")
     assert.include(yield* create(`--client-ca ${folder}/ca.pem --profile open`), "does not verify clients")
+    assert.include(
+      yield* create(`--client-ca ${folder}/ca.pem --profile unconfined`),
+      "set replicas.profiles.unconfined.confine: true"
+    )
     assert.include(yield* create("--max-size 5"), "a number with a unit")
     writeFileSync(`${folder}/cut.pem`, "-----BEGIN CERTIFICATE-----\nMIIB\n")
     assert.include(yield* create(`--client-ca ${folder}/cut.pem`), "damaged or incomplete")

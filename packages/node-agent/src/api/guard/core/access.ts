@@ -38,7 +38,7 @@ export interface AccessRules {
   readonly hasTokens: boolean
   /** The name of this cluster. */
   readonly cluster?: string
-  /** The names in `Host` that are answered besides this machine's own; undefined for all. */
+  /** The names in `Host` under which a request needs no token, besides addresses and `localhost`. */
   readonly hosts?: ReadonlyArray<string> | undefined
   /** Routes whose changes carry secrets, such as the cluster's keys. */
   readonly secretRoutes: ReadonlySet<string>
@@ -69,7 +69,7 @@ export const refusalOf = (asking: Asking, rules: AccessRules): Refusal | undefin
   const needed = neededRole(asking)
   if (needed === undefined) return undefined
   return (
-    refuseHost(asking, rules) ??
+    (needed === "probe" ? undefined : refuseHost(asking, rules)) ??
     (needed === "operator" && asking.isPage ? refusePage(asking, rules) : undefined) ??
     refuseCaller(asking, needed, rules) ??
     refuseCluster(asking, rules)
@@ -81,11 +81,16 @@ const refuseCluster = ({ cluster: meant }: Asking, { cluster }: AccessRules) =>
     ? undefined
     : forbidden(`this request is meant for cluster ${meant}, but this agent belongs to cluster ${cluster}`)
 
-/** A page that had its own name point here (DNS rebinding) is known by that name. */
-const refuseHost = ({ host, isOwnHost }: Asking, { hosts }: AccessRules) =>
-  isOwnHost || hosts === undefined || hosts.some((listed) => isNamed(host, listed.toLowerCase()))
-    ? undefined
-    : forbidden(`this agent does not answer under the name "${host}"; add the name to api.hosts`)
+/**
+ * A web page can point its own name at this machine (DNS rebinding), and then read what a local program can. It cannot
+ * change `Host`, and it has no token.
+ */
+const refuseHost = ({ host, isOwnHost, token }: Asking, { hasTokens, hosts = [] }: AccessRules) => {
+  if (isOwnHost || token !== undefined || hosts.some((listed) => isNamed(host, listed.toLowerCase()))) return undefined
+  return hasTokens
+    ? unauthorized(`under the name "${host}" this needs a token; send one, or add the name to api.hosts`)
+    : forbidden(`this agent does not respond under the name "${host}"; use its address, or add the name to api.hosts`)
+}
 
 const isNamed = (host: string, listed: string): boolean => {
   const name = host.replace(/\.$/, "")
@@ -126,9 +131,7 @@ const withoutToken = (asking: Asking, needed: Role, rules: AccessRules) => {
   if (allowRemoteChanges && !staysHere) return undefined
   const orElse = hasTokens ? ", or send a token with the role operator" : orElseOpen(staysHere)
   if (!asking.isOwnHost)
-    return forbidden(
-      `"${asking.host}" is not a name of this machine${rules.hosts === undefined ? "" : ", and api.hosts allows only reads without a token"}; use 127.0.0.1${orElse}`
-    )
+    return forbidden(`this cannot be changed under the name "${asking.host}"; use 127.0.0.1${orElse}`)
   return asking.isLocal
     ? undefined
     : (hasTokens ? unauthorized : forbidden)(

@@ -1,5 +1,5 @@
 /** What the built-in host reports about its own node. */
-import { rule } from "@coterie/election/rules"
+import { fewOf, rule } from "@coterie/election/rules"
 
 /** Two machines have this node's id. `clone` is the address of the one that has yielded. */
 export interface Clone {
@@ -18,6 +18,8 @@ export interface HostFacts {
   readonly clones: ReadonlyArray<Clone>
   /** Why a profile with `confine: true` cannot run here. */
   readonly cannotConfine?: string | undefined
+  /** The replicas that have a tenant's CA, and whose clients can read other groups' files. */
+  readonly unconfined?: ReadonlyArray<{ readonly group: string; readonly profile: string }>
 }
 
 const unreadableRecord = rule({
@@ -62,8 +64,28 @@ const cannotConfine = rule({
     meaning: "The node gets no replica of a profile with `confine: true`, and cannot restart those that it has.",
     seen: "The program `bwrap` is missing, or fails to create its namespaces.",
     remedy:
-      "Install bubblewrap. Use the unit that `coterie init --confine` writes. Some distributions, such as Ubuntu 24.04, also need an AppArmor profile that lets `bwrap` create user namespaces."
+      "Install bubblewrap. Use the unit that `coterie init --platform rqlite` writes. Some distributions, such as Ubuntu 24.04, also need an AppArmor profile that lets `bwrap` create user namespaces."
   }
 })
 
-export const hostRules = [unreadableRecord, clonedMachine, cannotConfine]
+const tenantUnconfined = rule({
+  code: "replicas.tenantUnconfined",
+  level: "problem",
+  atStop: "tolerated",
+  detect: ({ node, unconfined = [] }: HostFacts) =>
+    Array.from(
+      Map.groupBy(unconfined, ({ profile }) => profile),
+      ([profile, all]) => ({ members: [node], profile, groups: [...new Set(all.map(({ group }) => group))].toSorted() })
+    ),
+  summary: ({ groups, members }) =>
+    `on ${members[0]}, the clients of ${fewOf(groups)} can read the other groups' files`,
+  remedy: ({ profile }) => `set replicas.profiles.${profile}.confine: true, and run coterie reload and coterie restart`,
+  page: {
+    meaning: "A client of rqlite can name files in its SQL, so this tenant can read the others' databases.",
+    seen: "A group has a `--client-ca`, and its profile on this node lacks `confine: true`.",
+    remedy:
+      "Install bubblewrap, and allow it in the agent's unit. Set `confine: true` in the profile on every machine, reload each agent, and run `coterie restart`."
+  }
+})
+
+export const hostRules = [unreadableRecord, clonedMachine, cannotConfine, tenantUnconfined]

@@ -106,8 +106,12 @@ const refusalOf = (
   if ((clientCa ?? maxBytes ?? undefined) !== undefined && unable.length > 0)
     return `${fewOf(unable)} did not confirm support for a CA or a limit; start those agents first, or give a custom host the member tenants`
   const open = facts.filter((one) => one.profile?.verifiesClients === false).map(({ agent }) => agent)
-  return typeof clientCa === "string" && open.length > 0
-    ? `on ${fewOf(open)}, the profile ${profile} does not verify clients' certificates, so a CA would keep nobody out; coterie init --tls writes the flags`
+  if (typeof clientCa !== "string") return undefined
+  if (open.length > 0)
+    return `on ${fewOf(open)}, the profile ${profile} does not verify clients' certificates, so a CA would keep nobody out; coterie init --platform writes the flags`
+  const unconfined = facts.filter((one) => one.profile?.seesOtherGroups === true).map(({ agent }) => agent)
+  return unconfined.length > 0
+    ? `on ${fewOf(unconfined)}, the tenant could read the other groups' files; set replicas.profiles.${profile}.confine: true there, and run coterie reload and coterie restart`
     : undefined
 }
 

@@ -49,7 +49,8 @@ describe("a change", () => {
 
   it("is refused under a name that a page may have had point here, unless a token came with it", () => {
     const named = { ...local, host: "evil.example", isOwnHost: false }
-    assert.match(refusalOf(named, closed)?.detail ?? "", /"evil\.example" is not a name of this machine/)
+    assert.match(refusalOf(named, closed)?.detail ?? "", /under the name "evil\.example"/)
+    assert.match(refusalOf(named, { ...closed, hosts: ["evil.example"] })?.detail ?? "", /cannot be changed under/)
     assert.isUndefined(reasonOf({ ...named, token: "operator" }, withTokens))
   })
 
@@ -124,8 +125,15 @@ describe("api.hosts", () => {
       assert.match(refusalOf(under(host), rules)?.detail ?? "", /api\.hosts/, host)
   })
 
-  it("does not concern the probes of orchestrators, or an agent without the key", () => {
-    assert.isUndefined(reasonOf({ ...under("other"), route: "/health/live" }, rules))
-    assert.isUndefined(reasonOf(under("other"), closed))
+  it("need not be set for other names to be refused, unless the request has a known token", () => {
+    assert.strictEqual(reasonOf(under("other"), closed), "forbidden")
+    assert.strictEqual(reasonOf(under("other"), withTokens), "unauthorized")
+    assert.strictEqual(reasonOf({ ...under("other"), token: "unknown" }, withTokens), "unauthorized")
+    assert.isUndefined(reasonOf({ ...under("other"), token: "viewer" }, { ...withTokens, hosts: rules.hosts }))
+  })
+
+  it("does not concern the probes and the metrics", () => {
+    for (const route of ["/health/live", "/leader", "/metrics"])
+      assert.isUndefined(reasonOf({ ...under("other"), route }, rules), route)
   })
 })
