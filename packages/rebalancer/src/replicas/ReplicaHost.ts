@@ -33,6 +33,16 @@ export type FoundingSource =
        * it is packed.
        */
       readonly onUnpacked?: ((sha256: string) => void) | undefined
+      /**
+       * Present if the backup is to replace a group's data. Call it with what you know of the file before you load it,
+       * and fail with the sentence that it returns, if any. `origin` is the group of which the backup was taken.
+       */
+      readonly whyRefused?:
+        | ((content: {
+            readonly origin?: { readonly group: string; readonly id: string } | undefined
+            readonly isEmpty: boolean
+          }) => string | undefined)
+        | undefined
       /** An administrator's account in the backup, if the operator has given one. Don't store or log it. */
       readonly login?: { readonly username: string; readonly password: string } | undefined
     }
@@ -138,6 +148,8 @@ interface StoredBackup extends BackupVerdict {
   readonly replica?: string | undefined
   /** It was once dated in the future, so its age is unknown. */
   readonly isMisdated?: boolean | undefined
+  /** It no longer matches its checksum. */
+  readonly isDamaged?: boolean | undefined
 }
 
 /** Keeps backups of this node's replicas. */
@@ -165,6 +177,8 @@ export interface BackupStore {
    * the file is unchecked.
    */
   describe?(name: string): Promise<ReadonlyArray<string>>
+  /** Whether the file still matches its checksum. Another node asks before it deletes its own last backup. */
+  isSound?(name: string): Promise<boolean>
   /**
    * Deletes expired backups. An id's latest one must stay, unless the id has ended, or its name is `superseded` by a
    * backup on another node.
@@ -201,7 +215,8 @@ interface TenantHost {
   platformCas?(): Promise<string>
   /**
    * What a group of this name gets from the profile, and what its replicas on this node use now. `namedFiles` exist,
-   * and have its name in their paths.
+   * and have its name in their paths. `formerFiles` are those that have not changed since a replica of that name was
+   * removed.
    */
   describe(
     group: string,
@@ -212,6 +227,7 @@ interface TenantHost {
           readonly verifiesClients: boolean
           readonly seesOtherGroups: boolean
           readonly namedFiles: ReadonlyArray<string>
+          readonly formerFiles?: ReadonlyArray<string> | undefined
         }
       | undefined
     readonly replicas: ReadonlyArray<{

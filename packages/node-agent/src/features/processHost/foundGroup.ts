@@ -13,6 +13,8 @@ import type { FoundingSource } from "@coterie/rebalancer"
 import { Effect, Redacted } from "effect"
 
 import { unpack } from "../../runtime/archives/unpack.ts"
+import { checkLabel, dropLabel } from "../../runtime/backups/backupLabel.ts"
+import { describeContent, saysEmpty } from "../../runtime/backups/describeBackup.ts"
 import { hashing } from "../../runtime/backups/hashing.ts"
 import type { BackupTools, Founding, FoundingData } from "../../runtime/engines/EngineHosting.ts"
 import { DataDamaged, DiskFull, fromSentence, Refused, toSentence, tryTo } from "../../runtime/replicaFailure.ts"
@@ -124,6 +126,13 @@ const dataOf = Effect.fnUntraced(function* (source: Source, scratch: string, res
     source.onUnpacked?.(hash.digest("hex"))
     yield* tryTo("unpack the backup", () => rename(`${file}.partial`, file))
   }
+  const label = yield* tryTo("check the backup", (signal) => checkLabel(file, signal))
+  if (source.whyRefused !== undefined) {
+    const isEmpty = saysEmpty(yield* tryTo("read the backup", () => describeContent(file)))
+    const message = source.whyRefused({ origin: label && { group: label.group, id: label.id }, isEmpty })
+    if (message !== undefined) return yield* new Refused({ message })
+  }
+  if (label !== undefined) yield* tryTo("read the backup", () => dropLabel(file, label))
   const login = source.login && { ...source.login, password: Redacted.make(source.login.password) }
   return { _tag: "backup", file, login } satisfies FoundingData
 })

@@ -29,10 +29,11 @@ import { dataDisk } from "./directory/dataDisk.ts"
 import { followDirectory } from "./directory/followDirectory.ts"
 import { tendDisk } from "./directory/tendDisk.ts"
 import { watchSpace } from "./directory/watchSpace.ts"
-import { makeExpiryClock } from "./expiryClock.ts"
+import { openExpiryClock } from "./expiryClock.ts"
 import { type GroupPorts, groupPorts } from "./forwarder/groupPorts.ts"
 import { reservedPorts } from "./forwarder/reservedPorts.ts"
 import { foundGroup } from "./foundGroup.ts"
+import { type GroupFiles, openGroupFiles } from "./groupFiles.ts"
 import { serveDisks } from "./handlers.ts"
 import { type Hosted, hostedReplicas, type HostedReplicas } from "./hostedReplicas.ts"
 import { diskOf, makeCpuMeter } from "./measure.ts"
@@ -84,7 +85,8 @@ export const hostLayer = (config: HostConfig) =>
         )
       }
       const open: StartGate["open"] = (mayStart) => void clones.afterCheck(() => parts.gate.open(mayStart))
-      const host = replicaHost({ ...parts, gate: { ...parts.gate, open } }, replicas, ports, run)
+      const files = yield* openGroupFiles(parts.profiles, yield* openStateFolder(config))
+      const host = replicaHost({ ...parts, gate: { ...parts.gate, open } }, replicas, ports, files, run)
       return { ...host, backups, diskFaults, restartProblem }
     })
   )
@@ -109,7 +111,7 @@ const partsOf = Effect.fnUntraced(function* (config: HostConfig) {
     profiles: yield* makeProfiles(() => profilesOf(current), engine),
     reserved: yield* reservedPorts(yield* openStateFolder(config)),
     fullDisk: { current: neverFull },
-    expiryTime: yield* makeExpiryClock,
+    expiryTime: yield* openExpiryClock(yield* openStateFolder(config)),
     gate: yield* makeStartGate(config),
     disk: yield* dataDisk(resolve(host.directory))
   }
@@ -169,6 +171,7 @@ const replicaHost = (
   parts: HostParts,
   replicas: HostedReplicas,
   ports: GroupPorts,
+  files: GroupFiles,
   run: Run
 ): ReplicaHost["Service"] => {
   const { engine, keys, profiles } = parts
@@ -185,12 +188,18 @@ const replicaHost = (
     start: (replica, { command, role }) => run(Effect.flatMap(known(replica), (one) => one.start(role, command))),
     stop: (replica) => run(ports.closedDuring(replica, replicas.find(replica)?.stop ?? Effect.void)),
     restart: (replica) => run(Effect.flatMap(known(replica), (one) => ports.closedDuring(replica, one.restart))),
-    destroy: (replica, how) => run(replicas.destroy(replica, how?.isReplaced === true)),
+    destroy: (replica, how) =>
+      run(
+        Effect.andThen(
+          files.remember(replicas.find(replica)?.home.record()),
+          replicas.destroy(replica, how?.isReplaced === true)
+        )
+      ),
     cpu: async () => cpu(),
     disk: () => run(Effect.andThen(parts.disk.requireWritable, diskOf(keys.directory))),
     purge: (group) => run(Effect.andThen(parts.disk.requireOpen, purgeRemoved(keys, group))),
     forwarder: forwarderOf(parts, ports, run),
-    tenants: tenantHost(parts, replicas, run),
+    tenants: tenantHost(parts, replicas, files, run),
     founder: {
       profiles: () => run(profiles.names),
       programs: () => run(profiles.programs),

@@ -1,11 +1,11 @@
 /** The part of the host that `--client-ca`, `--max-size` and `coterie group show` need. */
-import { readFile, stat } from "node:fs/promises"
+import { readFile } from "node:fs/promises"
 
 import type { ReplicaHost } from "@coterie/rebalancer"
 import { Effect } from "effect"
 
 import { Refused, type ReplicaFailure } from "../../runtime/replicaFailure.ts"
-import { flagsFor } from "./core/flags.ts"
+import type { GroupFiles } from "./groupFiles.ts"
 import type { Hosted, HostedReplicas } from "./hostedReplicas.ts"
 import { isAlive, memoryOf } from "./processes.ts"
 import type { HostParts } from "./replicaHome.ts"
@@ -14,6 +14,7 @@ import { clientCaPathIn, platformCasOf, seesOtherGroups } from "./tenancy.ts"
 export const tenantHost = (
   parts: HostParts,
   replicas: HostedReplicas,
+  files: GroupFiles,
   run: <A>(call: Effect.Effect<A, ReplicaFailure>) => Promise<A>
 ): ReplicaHost["Service"]["tenants"] => ({
   configure: (replica, tenancy) =>
@@ -23,7 +24,7 @@ export const tenantHost = (
     ),
   platformCas: () => run(platformCasOf(parts.engine, parts.profiles)),
   describe: async (group, profile) => ({
-    profile: await describeProfile(parts, group, profile),
+    profile: await describeProfile(parts, files, group, profile),
     replicas: await run(
       Effect.forEach(
         replicas.all().filter(({ home }) => home.record().group === group),
@@ -33,28 +34,13 @@ export const tenantHost = (
   })
 })
 
-const describeProfile = async ({ engine, profiles }: HostParts, group: string, name: string) => {
+const describeProfile = async ({ engine, profiles }: HostParts, files: GroupFiles, group: string, name: string) => {
   const profile = profiles.current().get(name)
   if (profile === undefined) return undefined
-  const named = flagsFor(
-    profile.flags.filter((flag) => flag.includes("{group}")),
-    { group, id: "{id}" }
-  )
-  const paths = [...new Set(named.map((flag) => flag.slice(flag.indexOf("=") + 1)))].filter((path) =>
-    path.startsWith("/")
-  )
-  const found = await Promise.all(
-    paths.map((path) =>
-      stat(path).then(
-        () => [path],
-        () => []
-      )
-    )
-  )
   return {
     verifiesClients: clientCaPathIn(engine, profile.flags) !== undefined,
     seesOtherGroups: seesOtherGroups(engine, profile),
-    namedFiles: found.flat()
+    ...(await files.describe(group, name))
   }
 }
 

@@ -10,26 +10,29 @@ import { pathToFileURL } from "node:url"
 import { formatBytes } from "@coterie/election/rules"
 import { DateTime } from "effect"
 
-import { parseName } from "./backupName.ts"
+import { isSqlite } from "./backupLabel.ts"
+import { type BackupName, parseName } from "./backupName.ts"
 import { countKeys, isBolt } from "./countKeys.ts"
-
-/** Judges a file by its first bytes. */
-export const isSqlite = (head: Buffer): boolean => head.toString("latin1", 0, 16) === "SQLite format 3\0"
 
 export const uncheckedWarning = (why: unknown): string =>
   `warning: could not check the backup: ${why instanceof Error ? why.message : String(why)}`
 
-/** What a file's name says, if Coterie has named it. `group` is the group that gets the data. */
-export const describeName = (name: string, group: string): ReadonlyArray<string> => {
-  // Compressing or downloading a file changes the end of its name.
-  const origin = parseName(name.replace(/(\.\d{3}Z)[^_]*$/, "$1.db"))
+/** What a file's name says, if Coterie has named it. Compressing or downloading a file changes the end of its name. */
+export const originByName = (name: string): BackupName | undefined =>
+  parseName(name.replace(/(\.\d{3}Z)[^_]*$/, "$1.db"))
+
+export const describeName = (name: string): ReadonlyArray<string> => {
+  const origin = originByName(name)
   if (origin === undefined) return []
   const time = DateTime.formatIso(DateTime.makeUnsafe(origin.takenAt))
-  return [
-    `according to its name, the backup was taken of group ${origin.group} at ${time}`,
-    ...(origin.group === group ? [] : [`warning: this is a backup of group ${origin.group}, not of ${group}`])
-  ]
+  return [`according to its name, the backup was taken of group ${origin.group} at ${time}`]
 }
+
+const emptyWarning = "warning: the backup is empty"
+
+/** Whether a description says so. It may come from another agent or a custom host, which send only sentences. */
+export const saysEmpty = (sentences: ReadonlyArray<string>): boolean =>
+  sentences.some((sentence) => sentence.startsWith(emptyWarning))
 
 /** The size of an unpacked backup, its number of keys or tables, and warnings. */
 export const describeContent = async (path: string): Promise<ReadonlyArray<string>> => {
@@ -46,7 +49,7 @@ export const describeContent = async (path: string): Promise<ReadonlyArray<strin
 
 const keysIn = async (path: string) => {
   const count = await countKeys(path)
-  return { count, unit: "key", warnings: count === 0 ? ["warning: the backup is empty"] : [] }
+  return { count, unit: "key", warnings: count === 0 ? [emptyWarning] : [] }
 }
 
 const tablesIn = async (path: string) => {
@@ -63,7 +66,7 @@ const tablesIn = async (path: string) => {
       database.prepare(`SELECT 1 FROM "${table.replaceAll('"', '""')}" LIMIT 1`).get() !== undefined
     const warnings: Array<string> = []
     try {
-      if (!tables.some(hasRows)) warnings.push("warning: the backup is empty, as it has no rows")
+      if (!tables.some(hasRows)) warnings.push(`${emptyWarning}, as it has no rows`)
       // The host runs the check. Compiling it shows whether it needs a collation or a function of the application.
       database.prepare("PRAGMA quick_check")
     } catch (cause) {

@@ -1,16 +1,17 @@
 /** The host's backups of real replicas. */
 import { execFileSync } from "node:child_process"
 import { existsSync, globSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs"
+import { gzipSync } from "node:zlib"
 
 import { requireCapability } from "@coterie/tools-engines"
-import { assert, it, onTestFinished } from "@effect/vitest"
+import { assert, it, onTestFinished, vi } from "@effect/vitest"
 import { Effect } from "effect"
 
 import { checkPages } from "../../../src/engines/etcd/hosting/checkPages.ts"
 import { toolsOf } from "../../../src/features/processHost/profiles.ts"
 import { temporaryFolder } from "../../temporaryFolder.ts"
 import { etcd, etcdVersions, rqlite } from "./engines.ts"
-import { failureOf, forTest, machine, until } from "./machine.ts"
+import { backupOf, failureOf, forTest, machine, until } from "./machine.ts"
 
 const quickElections = {
   etcd: ["--heartbeat-interval=20", "--election-timeout=100"],
@@ -66,6 +67,120 @@ it.skipIf(!etcd.available)("retries the command across restarts, and deletes onl
   assert.sameMembers(await left({ superseded: [foreign] }), [foreign, last.name])
   assert.sameMembers(await left({ endedIds: ["id-a"] }), [foreign, last.name])
   await until("the deletion", async () => (await left()).join() === foreign)
+})
+
+const flipped = (bytes: Buffer, bit: number) => {
+  const copy = Buffer.from(bytes)
+  copy[bit >> 3] ^= 1 << (bit & 7)
+  return copy
+}
+
+for (const engine of [etcd, rqlite]) {
+  it.skipIf(!engine.available)(`no flipped bit in a backup of ${engine.kind} restores other data`, async () => {
+    const { directory, node, replica, take } = await withBackups(engine)
+    await engine.write(replica, "balance-1000")
+    const { name } = await take()
+    const sound = readFileSync(`${directory}/${name}`)
+    const inValue = sound.indexOf("balance-1000") + 8
+    const anywhere = Array.from({ length: 12 }, () => Math.floor(Math.random() * sound.length))
+    // The value, the header, the label's first byte and its group, and the checksum.
+    const places = [inValue, 3, 16, 25, 31, ...[512, 475, 1].map((back) => sound.length - back), ...anywhere]
+    for (const [index, place] of places.entries()) {
+      const bit = 8 * place + (place === inValue ? 3 : Math.floor(Math.random() * 8))
+      const copy = { group: "acme", name: `b${index}` }
+      const restored = await node.found(copy.name, backupOf(gzipSync(flipped(sound, bit)))).catch(() => undefined)
+      if (restored !== undefined) assert.deepStrictEqual(await engine.keys(restored), ["a", "balance-1000"], `${bit}`)
+      await node.host.stop(copy)
+      await node.host.destroy(copy)
+    }
+    writeFileSync(`${directory}/${name}`, flipped(sound, 8 * (sound.length - 512)))
+    assert.match(await failureOf(Array.fromAsync(node.host.backups.read(name))), /damaged.*checksum/)
+  })
+
+  it.skipIf(!engine.available)(`a damaged backup of ${engine.kind} lets no earlier one expire`, async () => {
+    const { directory, node, take } = await withBackups(engine, { keep: "1s" })
+    const [first, second, last] = [await take(), await take(), await take()]
+    const path = `${directory}/${last.name}`
+    writeFileSync(path, flipped(readFileSync(path), 8 * 5000))
+    await until("the expiry", async () => {
+      await node.host.backups.prune({ endedIds: [], superseded: [] })
+      return Date.now() > last.expiresAt && !existsSync(`${directory}/${first.name}`)
+    })
+    await node.boot()
+    await node.host.backups.prune({ endedIds: [], superseded: [] })
+    assert.deepStrictEqual(readdirSync(directory), [second.name])
+  })
+
+  it.skipIf(!engine.available)(
+    `the host says whose backup of ${engine.kind} it loads, and if it is empty`,
+    async () => {
+      const { directory, node, take } = await withBackups(engine)
+      const empty = await node.host.backups.take(await node.found("e"))
+      const refusal = (name, copy) =>
+        failureOf(
+          node.found(copy, { ...backupOf(gzipSync(readFileSync(`${directory}/${name}`))), whyRefused: JSON.stringify })
+        ).then(JSON.parse)
+      assert.deepStrictEqual(await refusal((await take()).name, "b"), {
+        origin: { group: "acme", id: "id-a" },
+        isEmpty: false
+      })
+      assert.include(await refusal(empty.name, "c"), { isEmpty: true })
+    }
+  )
+}
+
+it.skipIf(!etcd.available)("keeps an expired backup until the command has copied it", async () => {
+  const remote = `${String(await forTest(temporaryFolder))}/later`
+  const { directory, node, take } = await withBackups(etcd, { keep: "1s", command: ["cp", "{file}", `${remote}/`] })
+  const [first, last] = [await take(), await take()]
+  const left = () => node.host.backups.prune({ endedIds: [], superseded: [] }).then(() => readdirSync(directory))
+  await until("the expiry", () => Date.now() > last.expiresAt)
+  assert.sameMembers(await left(), [first.name, last.name])
+  mkdirSync(remote)
+  await until("the deletion", async () => (await left()).join() === last.name)
+  assert.include(readdirSync(remote), first.name)
+})
+
+it.skipIf(!etcd.available)("a clock that is ahead at the start expires no backup and no removed replica", async () => {
+  const { directory, node, replica, take } = await withBackups(etcd)
+  const names = [(await take()).name, (await take()).name]
+  await node.host.stop(replica)
+  await node.host.destroy(replica)
+  const removed = `${node.directory}/removed`
+  const kept = readdirSync(removed)
+  const { now } = Date
+  const clock = vi.spyOn(Date, "now").mockImplementation(() => now() + 365 * 86_400_000)
+  onTestFinished(() => clock.mockRestore())
+  // The second start must not take the first one's reading for proof.
+  for (const start of [1, 2]) {
+    await node.halt()
+    // It sorts last, so once it is gone, the host has judged the other replica.
+    const witness = `${removed}/acme@w${start}@${Date.now()}.empty`
+    mkdirSync(witness)
+    await node.boot()
+    await until("a sweep", () => !existsSync(witness))
+    await node.host.backups.prune({ endedIds: [], superseded: [] })
+    assert.deepStrictEqual([readdirSync(directory), readdirSync(removed)], [names, kept])
+  }
+})
+
+it.skipIf(!rqlite.available)("names the files of a former group until they have changed", async () => {
+  const directory: string = await forTest(temporaryFolder)
+  const users = (name) => JSON.stringify([{ username: "*", perms: ["all"] }, { username: name }])
+  writeFileSync(`${directory}/acme.json`, users("former"))
+  const node = await machine(rqlite, { flags: [...quickElections.rqlite, `-auth=${directory}/{group}.json`] })
+  const former = async () => (await node.host.tenants.describe("acme", "default")).profile.formerFiles
+  await failureOf(node.found("failed", backupOf(Buffer.from("a letter"))))
+  await node.host.destroy({ group: "acme", name: "failed" })
+  assert.deepStrictEqual(await former(), [])
+  const replica = await node.found("a")
+  await node.host.stop(replica)
+  await node.host.destroy(replica)
+  await node.boot()
+  writeFileSync(`${directory}/acme.json`, users("former"))
+  assert.deepStrictEqual(await former(), [`${directory}/acme.json`])
+  writeFileSync(`${directory}/acme.json`, users("next"))
+  assert.deepStrictEqual(await former(), [])
 })
 
 const isRoot = requireCapability("root", "backups on a small disk").available

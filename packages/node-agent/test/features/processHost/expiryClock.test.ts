@@ -7,7 +7,7 @@ const hour = 3_600_000
 const year = 365 * 24 * 3_600_000
 
 /** The expiry times in hours, for readings of the hours that have passed and the wall clock's error. */
-const timesAt = Effect.fnUntraced(function* (...readings: Array<[number, number]>) {
+const timesAfter = Effect.fnUntraced(function* (earlier: number | undefined, ...readings: Array<[number, number]>) {
   let elapsed = 0
   let error = 0
   const clock = {
@@ -16,11 +16,19 @@ const timesAt = Effect.fnUntraced(function* (...readings: Array<[number, number]
     monotonicTimeNanos: Effect.sync(() => BigInt(elapsed * hour) * 1_000_000n)
   }
   const withClock = Effect.provideService(Clock.Clock, clock)
-  const time = withClock(yield* withClock(makeExpiryClock))
+  const time = withClock(yield* withClock(makeExpiryClock(earlier)))
   const times = []
   for ([elapsed, error] of readings) times.push((yield* time) / hour)
   return times
 })
+
+const timesAt = (...readings: Array<[number, number]>) => timesAfter(undefined, ...readings)
+
+it.effect("goes on from the previous agent's time for a day", () =>
+  Effect.map(timesAfter(-100 * hour, [1, 0], [23, 0], [25, 0]), (times) =>
+    assert.deepStrictEqual(times, [-99, -77, 25])
+  )
+)
 
 it.effect("ignores a jump forward that is corrected within a day, each time", () =>
   Effect.map(timesAt([1, year], [20, year], [21, 0], [40, year]), (times) =>

@@ -83,3 +83,28 @@ it.effect("group backup passes over a node whose directory hangs, and shows its 
     assert.match(yield* fleet.run("group backup acme"), /^[1-9].*on n1, n2 and n3, .*the share hangs/)
   }).pipe(quickly)
 )
+
+it.effect("a later group of the same name neither lists nor restores the former group's backups", () =>
+  Effect.gen(function* () {
+    const { n1, run, says } = yield* platform
+    const [{ name }] = n1.files
+    yield* says("group delete acme --yes", /^0/)
+    yield* says("group create acme", /^0/)
+    assert.match(yield* run(`group restore acme ${name} --dry-run`), /^5.*an earlier group/s)
+    assert.notInclude(yield* says("group backups acme", /\nn1-\d+ +n1/), `${name} `)
+  }).pipe(quickly)
+)
+
+it.effect("a node keeps its last backup unless a newer one elsewhere matches its checksum", () =>
+  Effect.gen(function* () {
+    const { n1, n2, n3, state } = yield* platform
+    let checks = 0
+    for (const store of [n1, n2]) store.isSound = async () => ++checks < 0
+    state.unapplied = "n3"
+    yield* soon(() => checks > 2 || n2.files.length > 6)
+    assert.notInclude(n3.pruned.superseded, n3.files.at(-1).name)
+    assert.isAbove(checks, 0)
+    n1.isSound = async () => true
+    yield* soon(() => n3.pruned.superseded.includes(n3.files.at(-1).name))
+  }).pipe(quickly)
+)

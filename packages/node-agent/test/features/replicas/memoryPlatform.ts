@@ -220,7 +220,12 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
       }),
     platformCas: async () => state.platformCas ?? "",
     describe: async (_, profile) => ({
-      profile: { verifiesClients: profile !== "open", seesOtherGroups: profile === "unconfined", namedFiles: [] },
+      profile: {
+        verifiesClients: profile !== "open",
+        seesOtherGroups: profile === "unconfined",
+        namedFiles: [],
+        formerFiles: state.formerFiles
+      },
       replicas: []
     })
   }

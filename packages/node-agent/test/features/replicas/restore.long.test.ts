@@ -1,6 +1,7 @@
 /** `group restore` replaces a group's data, or leaves the group as it was. */
 import { createHash } from "node:crypto"
 import { writeFileSync } from "node:fs"
+import { DatabaseSync } from "node:sqlite"
 
 import { assert, it } from "@effect/vitest"
 import { Effect, Fiber } from "effect"
@@ -45,6 +46,45 @@ it.effect("replaces the data once, and keeps the old replicas stopped", () =>
     assert.match(yield* restore(), /^5: .*add --again/)
     assert.strictEqual(withoutHealth(yield* says("group show acme", isWhole)), withoutHealth(after))
     assert.match(yield* restore("--yes --again"), /^0/)
+  }).pipe(quickly)
+)
+
+it.effect("refuses another group's file and an empty one, and takes one from before an earlier restore", () =>
+  Effect.gen(function* () {
+    const { hostOf, isAsBefore, old, restore, run, says, state, stateFolder } = yield* restoring
+    const { id } = old[0].spec
+    const restoreNamed = (start, content, flag = "--yes") => {
+      const path = `${stateFolder}/${start}_n1_20260131T120000.000Z.db`
+      writeFileSync(path, content)
+      return run(`group restore acme --from ${path} ${flag}`, "n3")
+    }
+    for (const flag of ["--dry-run", "--yes"]) {
+      assert.match(yield* restoreNamed(`beta_${id}`, "backup 1", flag), /^5: .*of group beta.*group create/s)
+      assert.match(yield* restoreNamed("acme_0a1b", "backup 1", flag), /^5: .*an earlier group/s)
+    }
+    new DatabaseSync(`${stateFolder}/empty.db`).exec("CREATE TABLE t (k)")
+    assert.match(yield* run(`group restore acme --from ${stateFolder}/empty.db --dry-run`), /^5: .*is empty/s)
+    // Only the host sees what an upload holds.
+    for (const [content, refusal] of [
+      [{ origin: { group: "beta", id }, isEmpty: false }, /^5: .*of group beta/],
+      [{ origin: { group: "acme", id: "0a1b" }, isEmpty: false }, /^5: .*an earlier group/],
+      [{ isEmpty: true }, /^5: .*is empty/]
+    ]) {
+      state.faults.n2 = {
+        found: async (replica, source) => {
+          state.faults = {}
+          const why = source.whyRefused?.(content)
+          if (why !== undefined) throw new Error(why)
+          return hostOf("n2").founder.found(replica, source)
+        }
+      }
+      assert.match(yield* restore(), refusal)
+      yield* isAsBefore
+    }
+    for (const content of ["backup 1", "backup 2"]) {
+      assert.match(yield* restoreNamed(`acme_${id}`, content), /^0/)
+      yield* says("group show acme", isWhole)
+    }
   }).pipe(quickly)
 )
 

@@ -143,7 +143,27 @@ it.effect("a CA that opens other groups or stops a replica is refused, unless th
     assert.match(yield* run(`group set acme --client-ca ${folder}/both.pem`), /^0/)
 
     const child = tenantCa(`${folder}/child`, signedBy(`${folder}/ca`))
-    assert.match(yield* run(`group create globex --client-ca ${child}`), /^0.*warning.*can also open acme/s)
+    assert.match(yield* run(`group create globex --client-ca ${child}`), /^5.*could also open acme/s)
+    assert.match(yield* run(`group create acme-2 --client-ca ${folder}/ca.pem`), /^0.*same clients as acme/s)
+
+    const parent = tenantCa(`${folder}/parent`)
+    yield* run(`group create initech --client-ca ${tenantCa(`${folder}/sub`, signedBy(`${folder}/parent`))}`)
+    assert.match(yield* run(`group set acme --client-ca ${parent}`), /^5.*clients of initech could also open acme/s)
+  }).pipe(quickly)
+)
+
+it.effect("a new group does not get the files of a former group of its name", () =>
+  Effect.gen(function* () {
+    const { replicas, run, state } = yield* platform()
+    state.formerFiles = ["/etc/acme.json"]
+    assert.match(yield* run("group create acme"), /^5.*\/etc\/acme.json.*earlier group/s)
+    assert.isEmpty(replicas)
+    state.formerFiles = []
+    assert.match(yield* run("group create acme"), /^0/)
+    // A move removes a replica too, and the command may be repeated.
+    state.formerFiles = ["/etc/acme.json"]
+    assert.match(yield* run("group create acme"), /^0/)
+    assert.match(yield* run("group set acme --max-size 16MiB"), /^0/)
   }).pipe(quickly)
 )
 

@@ -1,15 +1,14 @@
 /** How the built-in host runs etcd, and how it founds a group: empty, from a backup, or from a survivor. */
-import { createHash } from "node:crypto"
 import { createReadStream } from "node:fs"
 import { readdir, rm, stat } from "node:fs/promises"
 import { join } from "node:path"
 import { buffer } from "node:stream/consumers"
-import { pipeline } from "node:stream/promises"
 
 import { formatBytes } from "@coterie/election/rules"
 import { Duration, Effect } from "effect"
 
 import { oldestOf, seriesOf } from "../../../core/releases.ts"
+import { endsWithHash } from "../../../runtime/backups/backupLabel.ts"
 import { attempt } from "../../../runtime/engines/attempt.ts"
 import type {
   CountedSize,
@@ -190,8 +189,6 @@ const restore = Effect.fnUntraced(function* (
 
 const boltMagic = Buffer.from("edda0ced", "hex")
 
-const hashBytes = 32
-
 const snapshotRemedy = "give the whole file that etcdctl snapshot save has written"
 
 const readBackup = <A>(run: (signal: AbortSignal) => Promise<A>) => attempt("read the backup", run)
@@ -200,14 +197,7 @@ const readBackup = <A>(run: (signal: AbortSignal) => Promise<A>) => attempt("rea
 const checkSnapshot = Effect.fnUntraced(function* (file: string) {
   const magic = yield* readBackup(() => buffer(createReadStream(file, { start: 16, end: 19 })))
   if (!magic.equals(boltMagic)) return yield* Effect.fail(`the file is not a backup of etcd; ${snapshotRemedy}`)
-  const isWhole = yield* readBackup(async (signal) => {
-    const start = (await stat(file)).size - hashBytes
-    if (start <= 0) return false
-    const hash = createHash("sha256")
-    await pipeline(createReadStream(file, { end: start - 1 }), hash, { signal })
-    return (await buffer(hash)).equals(await buffer(createReadStream(file, { start })))
-  })
-  if (!isWhole)
+  if (!(yield* readBackup((signal) => endsWithHash(file, signal))))
     return yield* Effect.fail(`the backup is cut off or damaged, as its checksum does not match; ${snapshotRemedy}`)
 })
 

@@ -180,7 +180,7 @@ const boot = Effect.fnUntraced(function* (url: string, file: string, access: Acc
     return yield* Effect.fail(`rqlite did not load the backup: ${response?.body.trim() ?? "it has stopped"}`)
 })
 
-/** Unlike a snapshot of etcd, the file has no checksum, and rqlite reads only its header. Returns warnings. */
+/** A file that we have not written has no checksum, and rqlite reads only its header. Returns warnings. */
 const checkLoaded = Effect.fnUntraced(function* (url: string, access: Access) {
   const checked = yield* askReplica(access, `${url}/db/query?level=none&q=PRAGMA+quick_check(1)`)
   if (checked === undefined) return yield* Effect.fail("rqlite has stopped after loading the backup")

@@ -23,6 +23,9 @@ const Entry = Schema.Struct({
   mountPoint: Schema.optional(Schema.String),
   /** The clock has been behind its date. */
   isMisdated: Schema.optional(Schema.Boolean),
+  /** It was written with a checksum, so a file without one is damaged. */
+  hasChecksum: Schema.optional(Schema.Boolean),
+  isDamaged: Schema.optional(Schema.Boolean),
   /** When this node learned that the id was deleted or voided, in ms since the epoch. */
   endedAt: Schema.optional(Schema.Finite)
 })

@@ -1,12 +1,13 @@
 /** The backups on this node. The feature `replicas` says when to take one, because it knows which replicas may serve. */
 import { createReadStream } from "node:fs"
-import { rename, rm } from "node:fs/promises"
+import { access, constants, rename, rm } from "node:fs/promises"
 import { basename, dirname, join, resolve } from "node:path"
 
 import { syncFolder } from "@coterie/membership/internal/replaceFile"
 import type { BackupStore } from "@coterie/rebalancer"
 import { Clock, Duration, Effect, type Scope, Semaphore, Struct } from "effect"
 
+import { checkLabel, checksumMismatch, labelled } from "../../../runtime/backups/backupLabel.ts"
 import { formatName, parseName } from "../../../runtime/backups/backupName.ts"
 import { describeContent } from "../../../runtime/backups/describeBackup.ts"
 import {
@@ -25,8 +26,9 @@ import { toolsOf } from "../profiles.ts"
 import type { HostParts, ReplicaHome } from "../replicaHome.ts"
 import type { ReplicaRecord } from "../replicaRecord.ts"
 import { type BackupFile, type BackupIndex, openBackupIndex, sizeOfFile } from "./backupIndex.ts"
+import { isSound } from "./checkBackup.ts"
 import { copyBackups } from "./copyBackups.ts"
-import { expiredAmong } from "./core/retention.ts"
+import { expiredAmong, newestById } from "./core/retention.ts"
 import { lastBackupIn, requireMounted } from "./requireMounted.ts"
 import { removeDraft, requireRoom, writeDraft } from "./writeDraft.ts"
 
@@ -65,17 +67,20 @@ export const localBackups = Effect.fnUntraced(function* (
     Effect.forkScoped
   )
   const listed = ({ isCopied, profile, takenAt, ...file }: BackupFile) => ({
-    ...Struct.omit(file, ["endedAt", "mountPoint", "path"]),
+    ...Struct.omit(file, ["endedAt", "hasChecksum", "mountPoint", "path"]),
     takenAt,
     isOwn: profile !== undefined,
     expiresAt: takenAt + keepMillisOf(parts, profile),
     isCopied: keysOf(parts, profile)?.command === undefined ? isCopied : isCopied === true
   })
-  const pathOf = async (name: string) => {
+  const fileOf = async (name: string) => {
     const file = (await run(index.files)).find((one) => one.name === name)
     if (file === undefined) throw new Error(`${parts.owner.node} has no backup ${name}`)
-    return file.path
+    return file
   }
+  // A mount that hangs must block only one thread.
+  const checking = yield* Semaphore.make(1)
+  const check = (file: BackupFile) => checking.withPermit(isSound(index, file))
   const store: BackupStore = {
     status: async () => ({
       schedules: profilesWithBackups(parts).map(({ backup, profile }) => ({
@@ -88,10 +93,13 @@ export const localBackups = Effect.fnUntraced(function* (
     take: async (...request) =>
       listed(await run(Effect.tap(turn.withPermit(take(parts, index, ...request)), copier.wake))),
     // Writes to a disk that hangs must not pile up, and the next poll calls this again.
-    prune: (known) => run(Effect.asVoid(turn.withPermitsIfAvailable(1)(prune(parts, index, known)))),
-    describe: async (name) => describeContent(await pathOf(name)),
+    prune: (known) => run(Effect.asVoid(turn.withPermitsIfAvailable(1)(prune(parts, index, known, check)))),
+    describe: async (name) => describeContent((await fileOf(name)).path),
+    isSound: async (name) => run(check(await fileOf(name))),
     async *read(name) {
-      yield* createReadStream(await pathOf(name))
+      const file = await fileOf(name)
+      if (!(await run(isSound(index, file)))) throw checksumMismatch()
+      yield* createReadStream(file.path)
     }
   }
   return store
@@ -161,11 +169,14 @@ const take = Effect.fnUntraced(function* (
   const hasRoomForCopy = yield* Effect.isSuccess(
     Effect.tryPromise(() => requireRoom(home.directory, 2 * expectedBytes))
   )
-  const stream = engine.backup.stream(home.record(), { hasRoomForCopy })
+  const stream = Effect.map(engine.backup.stream(home.record(), { hasRoomForCopy }), (chunks) =>
+    labelled(chunks, about)
+  )
   const sizeBytes = yield* writeDraft(draft, expectedBytes, withSnapshotSynced(parts, home, stream), onProgress)
   const verdict = yield* verify(parts, home.record(), draft, approve)
+  const hasChecksum = (yield* tryTo(`check ${draft}`, (signal) => checkLabel(draft, signal))) !== undefined
   // The entry comes first, because a file without one would never be copied or deleted.
-  const entry = { profile: spec.profile, sizeBytes, replica: replica.name, mountPoint, ...verdict }
+  const entry = { profile: spec.profile, sizeBytes, replica: replica.name, mountPoint, hasChecksum, ...verdict }
   index.entries.set(path, entry)
   yield* Effect.onError(index.save, () => Effect.sync(() => index.entries.delete(path)))
   yield* tryTo(`write a backup to ${keys.directory}`, () => rename(draft, path).then(() => syncFolder(keys.directory)))
@@ -175,10 +186,37 @@ const take = Effect.fnUntraced(function* (
 /** The entry of a missing file outlasts `keep` by this long, because its disk may come back. */
 const missingMillisMax = Duration.toMillis("7 days")
 
+const awaitsCopy = (parts: HostParts, { isCopied, profile }: BackupFile): boolean =>
+  isCopied !== true && keysOf(parts, profile)?.command !== undefined
+
+/** An id's files go only if the newest one, which stays, is sound now. Otherwise the next poll takes the one before. */
+const withSoundSuccessor = Effect.fnUntraced(function* (
+  expired: ReadonlyArray<BackupFile>,
+  newest: ReadonlyMap<string, BackupFile>,
+  check: (file: BackupFile) => Effect.Effect<boolean, ReplicaFailure>
+) {
+  const sound = yield* Effect.filter(
+    Map.groupBy(expired, ({ id }) => id),
+    ([id, files]) => {
+      const kept = newest.get(id)
+      if (kept === undefined || files.includes(kept)) return Effect.succeed(true)
+      // On a read-only disk, every poll would read the whole file in vain.
+      const directory = dirname((files[0] ?? kept).path)
+      return tryTo(`delete in ${directory}`, () => access(directory, constants.W_OK)).pipe(
+        Effect.andThen(check(kept)),
+        Effect.tapError(warnOf("an expired backup is still there")),
+        Effect.orElseSucceed(() => false)
+      )
+    }
+  )
+  return sound.flatMap(([, files]) => files)
+})
+
 const prune = Effect.fnUntraced(function* (
   parts: BackupParts,
   index: BackupIndex,
-  { endedIds, superseded, suspect = [] }: Parameters<BackupStore["prune"]>[0]
+  { endedIds, superseded, suspect = [] }: Parameters<BackupStore["prune"]>[0],
+  check: (file: BackupFile) => Effect.Effect<boolean, ReplicaFailure>
 ) {
   // A clone may share its original's directory.
   if (!(yield* Effect.isSuccess(parts.disk.requireUnbarred))) return
@@ -193,8 +231,10 @@ const prune = Effect.fnUntraced(function* (
     .map((file) =>
       Object.assign(file, {
         keepMillis:
-          suspended.has(file.id) && !endedIds.includes(file.id) ? Infinity : keepMillisOf(parts, file.profile),
-        isSuspect: suspect.includes(file.name)
+          (suspended.has(file.id) && !endedIds.includes(file.id)) || awaitsCopy(parts, file)
+            ? Infinity
+            : keepMillisOf(parts, file.profile),
+        isSuspect: file.isDamaged === true || suspect.includes(file.name)
       })
     )
   const now = yield* Clock.currentTimeMillis
@@ -209,7 +249,8 @@ const prune = Effect.fnUntraced(function* (
     const age = trustedNow - (parseName(basename(path))?.takenAt ?? 0)
     return present.has(path) || age < keepMillisOf(parts, profile) + missingMillisMax ? [] : path
   })
-  for (const { group, name, path } of expiredAmong(own, new Set(superseded), trustedNow))
+  const expired = expiredAmong(own, new Set(superseded), trustedNow)
+  for (const { group, name, path } of yield* withSoundSuccessor(expired, newestById(own, trustedNow), check))
     // A file that a power cut brought back would have no entry, and would never be deleted.
     yield* tryTo(`delete ${path}`, () => rm(path, { force: true }).then(() => syncFolder(dirname(path)))).pipe(
       Effect.map(() => gone.push(path)),

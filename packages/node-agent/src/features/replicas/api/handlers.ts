@@ -133,7 +133,7 @@ export const serveGroupList = Effect.fnUntraced(function* (
         Effect.flatMap(([voters, { unreachable }]) => backUpNow(taker, voters, unreachable, holdOf(voters)))
       ),
     backups: ({ params: { group } }) =>
-      Effect.map(Effect.all([nodes.backupsOf(group), taker.runningOf(group)]), ([all, running]) => ({
+      Effect.map(Effect.all([restores.list(group), taker.runningOf(group)]), ([all, running]) => ({
         schema: "group-backups/v1" as const,
         group,
         ...all,
@@ -157,16 +157,8 @@ const creatingWith =
     Effect.gen(function* () {
       yield* checkPort(wanted.port)
       // The command may be repeated for a group that exists.
-      const current =
-        wanted.clientCa === undefined
-          ? undefined
-          : yield* Effect.orElseSucceed(coordinator.show(wanted.group), () => undefined)
-      const { sentences, settings, warnings } = yield* tenants.admit(
-        wanted.group,
-        wanted.profile,
-        wanted,
-        current?.clientCa
-      )
+      const current = Effect.catchTag(coordinator.show(wanted.group), "NotThere", () => Effect.undefined)
+      const { sentences, settings, warnings } = yield* tenants.admit(wanted.group, wanted.profile, wanted, current)
       const tenancy = { clientCa: settings.clientCa ?? undefined, maxBytes: wanted.maxBytes }
       const change = yield* create({ ...wanted, tenancy: tenancyKey(tenancy) === "" ? undefined : tenancy })
       // A group that exists already may have other settings than the request.
@@ -178,7 +170,7 @@ const creatingWith =
 const setGroup = Effect.fnUntraced(function* (wanted: SetRequest, coordinator: Coordinator, tenants: Tenants) {
   if (wanted.clientCa === undefined && wanted.maxBytes === undefined) return yield* coordinator.resize(wanted)
   const { clientCa, profile = "default" } = yield* coordinator.show(wanted.group)
-  const { settings, warnings } = yield* tenants.admit(wanted.group, profile, wanted, clientCa)
+  const { settings, warnings } = yield* tenants.admit(wanted.group, profile, wanted, Effect.succeed({ clientCa }))
   const change = yield* coordinator.resize({ ...wanted, ...settings })
   const restart =
     wanted.clientCa === undefined
@@ -202,7 +194,7 @@ const serveUploads = (
       ),
     replace: ({ params, query, request }) =>
       changing(request, { query: ["id", "again", "votersGone", "dryRun"], isStrict: true }, (by) =>
-        withBackup(request, (backup) => restores.fromFile({ ...params, ...query, by }, backup))
+        withBackup(request, (backup) => restores.fromFile({ ...params, ...query, by }, backup, request))
       )
   })
 

@@ -205,6 +205,9 @@ export const GroupListApi = HttpApiGroup.make("groupList")
 /** Its value is `USER:PASSWORD` in base64. */
 export const loginHeader = "coterie-backup-login"
 
+/** Its value is `GROUP ID`, as the file's label or name has them. With it, a dry run can refuse another group's file. */
+export const originHeader = "coterie-backup-origin"
+
 export const GroupBackupApi = HttpApiGroup.make("groupBackups")
   .add(
     HttpApiEndpoint.put("restore", "/v1/groups/:group/backup", {

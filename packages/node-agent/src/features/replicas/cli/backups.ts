@@ -65,7 +65,7 @@ export const listBackups = Effect.fnUntraced(function* (group: string) {
 
 const remarksOn = ({ isMisdated, isSuspect, unchecked }: Partial<ListedBackup>): ReadonlyArray<string> =>
   [
-    isSuspect === true && "suspect: its replica was found damaged",
+    isSuspect === true && "suspect: the file or its replica was found damaged",
     isMisdated === true && "it was dated in the future",
     unchecked !== undefined && `unchecked: ${unchecked}`
   ].filter((remark) => remark !== false)

@@ -8,8 +8,10 @@ import { ask } from "../../../cli/client/askAgent.ts"
 import { confirm } from "../../../cli/confirm.ts"
 import { type CliFailure, refusedError, usageError } from "../../../cli/exit.ts"
 import { note } from "../../../cli/print/output.ts"
+import { saysEmpty } from "../../../runtime/backups/describeBackup.ts"
 import { GroupBackupApi, GroupListApi, ReplicasApi } from "../api/routes.ts"
 import type { ReplicaRequest } from "../model/coordinatorCalls.ts"
+import { emptyRefusal } from "../model/core/unfitBackup.ts"
 import type { GroupChange, GroupChangeReport } from "../model/responses.ts"
 import { type LoginFlags, prepareUpload } from "./backupFile/upload.ts"
 import { changePatience, pollRecord, printChange, untilServing } from "./groups.ts"
@@ -89,14 +91,16 @@ export const restore = Effect.fnUntraced(function* (flags: RestoreFlags) {
   if ((backup === undefined) === (from === undefined))
     return yield* usageError(`give either a file with --from, or a name that coterie group backups ${group} lists`)
   const params = { group }
-  const { sentences, withBackup } = yield* prepareUpload(from, group, flags)
+  const { sentences, withBackup, withHeaders } = yield* prepareUpload(from, flags)
+  if (saysEmpty(sentences))
+    return yield* refusedError([...sentences.filter((one) => !saysEmpty([one])), emptyRefusal].join("\n"))
   const send = ({ dryRun, id }: Pick<ReplicaRequest, "dryRun" | "id">, patience: Duration.Duration) => {
     const query = { again, votersGone, ...(dryRun === true ? { dryRun } : { id }) }
     return backup === undefined
       ? ask(GroupBackupApi, ({ groupBackups }) => groupBackups.replace({ params, query }), patience)
       : ask(GroupListApi, ({ groupList }) => groupList.restore({ params, payload: { ...query, backup } }), patience)
   }
-  const preview = Effect.map(send({ dryRun: true }, changePatience), (report) => ({
+  const preview = Effect.map(withHeaders(send({ dryRun: true }, changePatience)), (report) => ({
     ...report,
     sentences: [...report.sentences, ...sentences]
   }))

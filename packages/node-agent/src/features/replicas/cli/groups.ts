@@ -66,7 +66,7 @@ const upload = Effect.fnUntraced(function* (
   },
   login: LoginFlags
 ) {
-  const { sentences, withBackup } = yield* prepareUpload(path, group, login)
+  const { sentences, withBackup } = yield* prepareUpload(path, login)
   const send = (query: { readonly dryRun?: "true" }, patience: Duration.Duration) =>
     ask(
       GroupBackupApi,

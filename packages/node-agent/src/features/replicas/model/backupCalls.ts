@@ -41,6 +41,16 @@ export const describeBackupCall = PeerCall.make({
   isSlow: true
 })
 
+/** The reply says whether one of the node's backups still matches its checksum. */
+export const checkBackupCall = PeerCall.make({
+  name: "replicas.check-backup",
+  request: Schema.Struct({ name: Schema.String }),
+  reply: Schema.Boolean,
+  error: Schema.String,
+  timeout: "10 minutes",
+  isSlow: true
+})
+
 export const runningBackupsCall = PeerCall.make({
   name: "replicas.running-backups",
   request: Schema.Struct({ group: Schema.String }),

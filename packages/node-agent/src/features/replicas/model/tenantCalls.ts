@@ -7,7 +7,12 @@ import { Names, Text } from "./records.ts"
 export const TenantFacts = Schema.Struct({
   /** Undefined if the node lacks the profile. */
   profile: Schema.optional(
-    Schema.Struct({ verifiesClients: Schema.Boolean, seesOtherGroups: Schema.Boolean, namedFiles: Names })
+    Schema.Struct({
+      verifiesClients: Schema.Boolean,
+      seesOtherGroups: Schema.Boolean,
+      namedFiles: Names,
+      formerFiles: Schema.optional(Names)
+    })
   ),
   replicas: Schema.Array(
     Schema.Struct({

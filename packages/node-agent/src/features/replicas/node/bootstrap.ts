@@ -16,6 +16,7 @@ import { asRecoverySource, decodeLocalStates, encodeEndedIds } from "../model/co
 import { type DeletionProof, proofByFailedFounding, proofByUncommittedCopy } from "../model/core/lifecycle/mayDelete.ts"
 import { mayResume } from "../model/core/lifecycle/mustStop.ts"
 import { isSame, type Named, without } from "../model/core/Named.ts"
+import { emptyRefusal, whyForeign } from "../model/core/unfitBackup.ts"
 import type { BootstrapCommand, HoldRequest, RecoveryOutcome } from "../model/nodeCalls.ts"
 import type { PendingCopy } from "../model/records.ts"
 import { configureNew } from "../tenants/applyTenancy.ts"
@@ -120,7 +121,10 @@ const buildCopy = Effect.fnUntraced(function* (
   const { group, name, spec, survivor, token, voids = [] } = command
   const { host, store } = node
   const own = (yield* local.list).find((one) => one.group === group && one.name === survivor)
-  const source = backup ?? (own?.spec && ({ _tag: "survivor", replica: own } as const))
+  const isOwn = (id: string) => voids.includes(id) || node.ended.ends.get(id) === "voided"
+  const whyRefused: Backup["whyRefused"] = ({ isEmpty, origin }) =>
+    whyForeign(origin, group, isOwn) ?? (isEmpty ? emptyRefusal : undefined)
+  const source = (backup && { ...backup, whyRefused }) ?? (own?.spec && ({ _tag: "survivor", replica: own } as const))
   if (source === undefined) return yield* new Failed({ message: `list() omits ${survivor} of group ${group}` })
   const copy = { group, name, id: spec.id, survivor, voids: union(voids, own?.spec ? [own.spec.id] : []) }
   const save = (next: PendingCopy) =>

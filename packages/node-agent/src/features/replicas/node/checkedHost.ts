@@ -110,6 +110,7 @@ const HostedBackup = Schema.Struct({
   replica: lenient(Schema.String),
   isVerified: lenient(Schema.Boolean),
   isMisdated: lenient(Schema.Boolean),
+  isDamaged: lenient(Schema.Boolean),
   unchecked: lenient(Schema.String),
   isCopied: Schema.optional(Schema.Boolean)
 })
@@ -181,6 +182,8 @@ const boundedCalls = (settings: Settings) => {
 
 const checkedBackups = (backups: BackupStore, settings: Settings) => {
   const { ask, call } = boundedCalls(settings)
+  // For the calls that read whole files.
+  const timeouts = 20
   return {
     status: ask("backups.status", BackupStatus, () => backups.status()),
     list: ask("backups.list", Schema.Array(HostedBackup), () => backups.list()),
@@ -191,8 +194,10 @@ const checkedBackups = (backups: BackupStore, settings: Settings) => {
       }),
     describe: (file: string) =>
       ask("backups.describe", Schema.UndefinedOr(Names), async () => backups.describe?.(file)),
+    isSound: (file: string) =>
+      ask("backups.isSound", Schema.Boolean, async () => (await backups.isSound?.(file)) ?? true, { timeouts }),
     read: (file: string) => backups.read(file),
-    prune: (known: Parameters<BackupStore["prune"]>[0]) => call("backups.prune", () => backups.prune(known))
+    prune: (known: Parameters<BackupStore["prune"]>[0]) => call("backups.prune", () => backups.prune(known), timeouts)
   }
 }
 

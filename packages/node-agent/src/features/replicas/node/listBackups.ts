@@ -15,7 +15,7 @@ export interface LocalBackup extends HostedBackup {
   readonly isSuspect?: boolean | undefined
 }
 
-/** The host's backups. Those of a damaged replica are suspect, from after its last verified one. */
+/** The host's backups. A damaged file is suspect, and so are those of a damaged replica after its last verified one. */
 export const localBackupsOf = Effect.fnUntraced(function* ({ host, marks }: LocalNode) {
   const files = host.backups ? yield* host.backups.list : []
   const marked = files.filter(
@@ -24,7 +24,9 @@ export const localBackupsOf = Effect.fnUntraced(function* ({ host, marks }: Loca
   const isVouchedFor = ({ replica, takenAt }: HostedBackup) =>
     marked.some((one) => one.replica === replica && one.isVerified === true && one.takenAt >= takenAt)
   const suspect = new Set(marked.filter((file) => !isVouchedFor(file)))
-  return files.map((file): LocalBackup => (suspect.has(file) ? Object.assign({ isSuspect: true }, file) : file))
+  return files.map((file): LocalBackup =>
+    suspect.has(file) || file.isDamaged === true ? Object.assign({ isSuspect: true }, file) : file
+  )
 })
 
 const isMisdated = (file: HostedBackup, now: number): boolean => file.isMisdated === true || file.takenAt > now

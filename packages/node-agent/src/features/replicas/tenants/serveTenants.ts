@@ -51,14 +51,14 @@ export const serveTenants = Effect.fnUntraced(function* (node: LocalNode, report
   })
   return {
     /**
-     * Returns the settings for the coordinator, warnings, and what to tell the operator about a new group. `currentCa`
-     * is the hash of the file that the group has now.
+     * Returns the settings for the coordinator, warnings, and what to tell the operator about a new group. `current`
+     * reads the group, if it exists.
      */
-    admit: Effect.fnUntraced(function* (
+    admit: Effect.fnUntraced(function* <E>(
       group: string,
       profile: string,
       { clientCa, dryRun, maxBytes }: Wanted,
-      currentCa: string | undefined
+      current: Effect.Effect<Pick<GroupRecord, "clientCa"> | undefined, E>
     ) {
       const pem =
         typeof clientCa === "string"
@@ -67,11 +67,13 @@ export const serveTenants = Effect.fnUntraced(function* (node: LocalNode, report
       const { facts, unable } = yield* askAll(group, profile)
       const refusal = refusalOf({ clientCa, maxBytes }, profile, facts, unable)
       if (refusal !== undefined) return yield* refuse(refusal)
-      const warnings = typeof pem === "string" ? yield* checkNewCas(group, pem, currentCa) : []
+      const former = facts.filter((one) => (one.profile?.formerFiles?.length ?? 0) > 0)
+      if (former.length > 0 && (yield* current) === undefined) return yield* refuse(describeFormerFiles(former))
+      const warnings = typeof pem === "string" ? yield* checkNewCas(group, pem, (yield* current)?.clientCa) : []
       if (typeof pem === "string" && dryRun !== true && !(yield* cas.share(pem)))
         return yield* refuse("too few agents could store the CA; check their disks")
       const files = [...new Set(facts.flatMap((one) => one.profile?.namedFiles ?? []))]
-      const named = `the profile gives it ${listed(files)}; if an earlier group had this name, check that nothing there lets its tenant in`
+      const named = `the profile gives it ${listed(files)}`
       return {
         settings: {
           ...(pem !== undefined && { clientCa: pem === null ? null : hashOfCa(pem) }),
@@ -113,6 +115,11 @@ const refusalOf = (
   return unconfined.length > 0
     ? `on ${fewOf(unconfined)}, the tenant could read the other groups' files; set replicas.profiles.${profile}.confine: true there, and run coterie reload and coterie restart`
     : undefined
+}
+
+const describeFormerFiles = (facts: ReadonlyArray<TenantFacts & { readonly agent: string }>): string => {
+  const paths = listed([...new Set(facts.flatMap(({ profile }) => profile?.formerFiles ?? []))])
+  return `on ${fewOf(facts.map(({ agent }) => agent))}, the profile would give it ${paths} of an earlier group of this name; replace that content on every machine, or choose another name`
 }
 
 const describeAccess = (

@@ -6,7 +6,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 
 import { openBackup } from "../../../../src/features/replicas/cli/backupFile/openBackup.ts"
-import { describeName } from "../../../../src/runtime/backups/describeBackup.ts"
+import { describeName, originByName } from "../../../../src/runtime/backups/describeBackup.ts"
 import { temporaryFolder } from "../../../temporaryFolder.ts"
 
 const failureOf = <A, R>(work: Effect.Effect<A, Error, R>) => Effect.map(Effect.flip(work), ({ message }) => message)
@@ -105,8 +105,8 @@ it.effect.each([
   })
 )
 
-it.each([".db", ".db.gz", " (1).db", ".zip"])("warns of another group's file that ends in %s", (end) => {
+it.each([".db", ".db.gz", " (1).db", ".zip"])("knows the group of a file that ends in %s", (end) => {
   const name = `beta_0a1b_n1_20260131T120000.104Z${end}`
-  assert.match(describeName(name, "beta").join(), /group beta at 2026-01-31T12:00:00.104Z$/)
-  assert.match(describeName(name, "acme").join(), /warning: .* beta, not of acme/)
+  assert.match(describeName(name).join(), /group beta at 2026-01-31T12:00:00.104Z$/)
+  assert.include(originByName(name), { group: "beta", id: "0a1b" })
 })

@@ -11,22 +11,26 @@ interface Kept {
   readonly isSuspect?: boolean | undefined
 }
 
-/**
- * `superseded` names the files of which another node holds a newer one. A file from the future may be old, and a
- * suspect one damaged, so they replace none.
- */
+/** A file from the future may be old, and a suspect one damaged, so they replace none. */
+export const newestById = <File extends Kept>(files: ReadonlyArray<File>, now: number): ReadonlyMap<string, File> => {
+  const newest = new Map<string, File>()
+  for (const file of files) {
+    const counts = file.takenAt <= now && file.isMisdated !== true && file.isSuspect !== true
+    if (counts && file.takenAt > (newest.get(file.id)?.takenAt ?? -Infinity)) newest.set(file.id, file)
+  }
+  return newest
+}
+
+/** `superseded` names the files of which another node holds a newer one. */
 export const expiredAmong = <File extends Kept>(
   files: ReadonlyArray<File>,
   superseded: ReadonlySet<string>,
   now: number
 ): ReadonlyArray<File> => {
-  const newest = new Map<string, number>()
-  for (const { id, isMisdated, isSuspect, takenAt } of files)
-    if (takenAt <= now && isMisdated !== true && isSuspect !== true)
-      newest.set(id, Math.max(takenAt, newest.get(id) ?? 0))
+  const newest = newestById(files, now)
   return files.filter(
     ({ endedAt = now, id, keepMillis, name, takenAt }) =>
       now - takenAt > keepMillis &&
-      (takenAt !== (newest.get(id) ?? takenAt) || superseded.has(name) || now - endedAt > keepMillis)
+      (takenAt !== (newest.get(id)?.takenAt ?? takenAt) || superseded.has(name) || now - endedAt > keepMillis)
   )
 }

@@ -7,15 +7,17 @@ import { type FileHandle, mkdtemp, open, realpath, rm, stat, statfs, writeFile }
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 
-import { Effect } from "effect"
+import { Effect, type Scope, Struct } from "effect"
 
 import { note } from "../../../../cli/print/output.ts"
 import { unpack } from "../../../../runtime/archives/unpack.ts"
+import { checkLabel, isSqlite } from "../../../../runtime/backups/backupLabel.ts"
 import { isBolt } from "../../../../runtime/backups/countKeys.ts"
-import { describeContent, isSqlite, uncheckedWarning } from "../../../../runtime/backups/describeBackup.ts"
+import { describeContent, uncheckedWarning } from "../../../../runtime/backups/describeBackup.ts"
 import { blockBytes } from "../../../../runtime/blockBytes.ts"
 import { ifMissing } from "../../../../runtime/engines/attempt.ts"
 import { DiskFull, failureFrom, Refused, type ReplicaFailure, tryTo } from "../../../../runtime/replicaFailure.ts"
+import type { BackupOrigin } from "../../model/core/unfitBackup.ts"
 import { isDump, loadDump } from "./loadDump.ts"
 
 const opened = (path: string) =>
@@ -32,8 +34,16 @@ const headOf = async (path: string): Promise<Buffer> => {
   return Buffer.alloc(0)
 }
 
+interface Description {
+  readonly sentences: ReadonlyArray<string>
+  /** From its label. */
+  readonly origin?: BackupOrigin | undefined
+}
+
 /** The file is open until the scope closes, and `sentences` say what it holds. */
-export const openBackup = Effect.fnUntraced(function* (path: string) {
+export const openBackup = Effect.fnUntraced(function* (
+  path: string
+): Effect.fn.Return<Description & { readonly file: FileHandle }, ReplicaFailure, Scope.Scope> {
   const file = yield* opened(path)
   const kind = yield* tryTo(`read the backup ${path}`, () => file.stat())
   if (kind.isDirectory())
@@ -50,7 +60,7 @@ export const openBackup = Effect.fnUntraced(function* (path: string) {
   if (isDump(head))
     return yield* built(`load ${path}`, async (target, signal) => loadDump(await contentOf(path), target, signal))
   const journal = isSqlite(head) ? yield* tryTo(`look beside ${path}`, () => journalOf(path)) : undefined
-  if (journal === undefined) return { file, sentences: yield* describeUnpacked(path, head) }
+  if (journal === undefined) return { file, ...(yield* describeUnpacked(path, head)) }
   yield* note(`reading ${path} together with ${journal}`)
   return yield* Effect.mapError(
     built(`read ${path} with ${journal}`, (target) => copyDatabase(path, target)),
@@ -63,7 +73,11 @@ export const openBackup = Effect.fnUntraced(function* (path: string) {
   )
 })
 
-const describe = (path: string) => tryTo("read the backup", () => describeContent(path))
+const describe = (path: string) =>
+  tryTo("check the backup", async (signal): Promise<Description> => ({
+    origin: await checkLabel(path, signal),
+    sentences: await describeContent(path)
+  }))
 
 /** An archive is sent as it is, so a restore goes on even if this machine cannot unpack it. */
 const describeUnpacked = Effect.fnUntraced(
@@ -71,10 +85,14 @@ const describeUnpacked = Effect.fnUntraced(
     const content = yield* tryTo(`read ${path}`, () => unpack(path))
     if (content === undefined || !(isSqlite(head) || isBolt(head))) return yield* describe(path)
     const copy = yield* built(`unpack ${path}`, (target, signal) => writeFile(target, withinRoom(content), { signal }))
-    return copy.sentences
+    return Struct.omit(copy, ["file"])
   },
   Effect.scoped,
-  Effect.catch(({ message }) => Effect.succeed([uncheckedWarning(message)]))
+  Effect.catch((failure) =>
+    failure._tag === "DataDamaged"
+      ? Effect.fail(failure)
+      : Effect.succeed<Description>({ sentences: [uncheckedWarning(failure.message)] })
+  )
 )
 
 /** Replicas may share the disk, so half of its free space stays free. */
@@ -119,7 +137,7 @@ const built = (what: string, write: (target: string, signal: AbortSignal) => Pro
       const target = join(directory, "partial")
       return tryTo(what, (signal) => write(target, signal)).pipe(
         Effect.mapError(blameTemporaryDirectory),
-        Effect.andThen(Effect.all({ file: opened(target), sentences: describe(target) }))
+        Effect.andThen(Effect.zipWith(opened(target), describe(target), (file, about) => ({ file, ...about })))
       )
     },
     (directory) => Effect.promise(() => rm(directory, { recursive: true, force: true }))

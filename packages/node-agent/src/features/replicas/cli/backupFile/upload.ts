@@ -8,8 +8,8 @@ import { HttpClient, HttpClientRequest } from "effect/http"
 import { type CliFailure, usageError } from "../../../../cli/exit.ts"
 import { note } from "../../../../cli/print/output.ts"
 import { readSecret } from "../../../../config/files/readSecret.ts"
-import { describeName } from "../../../../runtime/backups/describeBackup.ts"
-import { loginHeader } from "../../api/routes.ts"
+import { describeName, originByName } from "../../../../runtime/backups/describeBackup.ts"
+import { loginHeader, originHeader } from "../../api/routes.ts"
 import { openBackup } from "./openBackup.ts"
 
 export interface LoginFlags {
@@ -27,16 +27,27 @@ const headersFor = Effect.fnUntraced(function* ({ passwordFile, username }: Logi
   return { [loginHeader]: Buffer.from(`${username ?? "root"}:${password}`).toString("base64") }
 })
 
-/** Reads the files now. `sentences` say what the backup holds, and `withBackup` adds the files to one request. */
-export const prepareUpload = Effect.fnUntraced(function* (path: string | undefined, group: string, login: LoginFlags) {
+/**
+ * Reads the files now. `sentences` say what the backup holds, and `withBackup` adds the files to one request.
+ * `withHeaders` adds all but the backup's bytes.
+ */
+export const prepareUpload = Effect.fnUntraced(function* (path: string | undefined, login: LoginFlags) {
+  const headers = yield* headersFor(login)
+  const name = basename(path ?? "")
+  const {
+    file,
+    origin = originByName(name),
+    sentences
+  } = path === undefined
+    ? { file: undefined, origin: undefined, sentences: [] }
+    : yield* Effect.mapError(openBackup(path), ({ message }) => usageError(message))
   const client = HttpClient.mapRequest(
     yield* HttpClient.HttpClient,
-    HttpClientRequest.setHeaders(yield* headersFor(login))
+    HttpClientRequest.setHeaders({
+      ...headers,
+      ...(origin && { [originHeader]: `${origin.group} ${encodeURIComponent(origin.id)}` })
+    })
   )
-  const { file, sentences } =
-    path === undefined
-      ? { file: undefined, sentences: [] }
-      : yield* Effect.mapError(openBackup(path), ({ message }) => usageError(message))
   const unreadable = (cause: unknown) => usageError(`cannot read the backup ${path}: ${String(cause)}`)
   const withFile = Effect.gen(function* () {
     if (file === undefined) return client
@@ -45,7 +56,8 @@ export const prepareUpload = Effect.fnUntraced(function* (path: string | undefin
     return HttpClient.mapRequest(client, HttpClientRequest.bodyStream(bytes))
   })
   return {
-    sentences: [...describeName(basename(path ?? ""), group), ...sentences],
+    sentences: [...describeName(name), ...sentences],
+    withHeaders: Effect.provideService(HttpClient.HttpClient, client),
     withBackup: Effect.provideServiceEffect(HttpClient.HttpClient, withFile)
   }
 })

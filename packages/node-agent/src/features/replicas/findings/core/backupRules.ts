@@ -48,7 +48,8 @@ const backupNotCopied = rule({
   summary: ({ members, problem }) => `backup.command is failing on ${members[0]}: ${problem}`,
   remedy: ({ members }) => `read its error output in the log of the agent on ${members[0]}`,
   page: {
-    meaning: "Some backups exist only on the node that took them.",
+    meaning:
+      "Some backups exist only on the node that took them. They don't expire until they are copied, so they fill its disk.",
     seen: "`backup.command` has failed three times, or one run has taken longer than `backup.every` or an hour.",
     remedy:
       "Read the command's error output in the log of that node's agent, and fix the cause. The node tries again within a minute."
