@@ -1,7 +1,14 @@
 # Three nodes of rqlite, each with an agent in its pod. See docs/reference/kubernetes.md.
 #
 #   coterie keyring generate | kubectl create secret generic coterie-rqlite --from-file=keys=/dev/stdin
+#   agents=$(openssl rand -hex 24) app=$(openssl rand -hex 24)
+#   kubectl create secret generic rqlite-users --from-literal=coterie=$agents --from-literal=app=$app --from-literal=auth.json='[
+#     {"username": "coterie", "password": "'$agents'", "perms": ["status", "ready", "query", "leader-ops", "join", "join-read-only", "remove"]},
+#     {"username": "app", "password": "'$app'", "perms": ["query", "execute"]},
+#     {"username": "*", "perms": ["ready"]}]'
 #   kubectl apply --filename sidecar.yaml
+#
+# Your application logs in as `app`, with the key `app` of that Secret. The readiness probe needs the user `*`.
 apiVersion: v1
 kind: ServiceAccount
 metadata: { name: rqlite }
@@ -30,7 +37,7 @@ data:
     node: { stateFolder: /var/lib/coterie }
     membership: { mode: swim, seeds: ["rqlite-peers:7481"], keys_file: /etc/coterie/keys/keys }
     election: { strategy: store, store: "kubernetes:", lease: 15s }
-    backend: { kind: rqlite, url: "http://127.0.0.1:4001" }
+    backend: { kind: rqlite, url: "http://127.0.0.1:4001", username: coterie, password_file: /etc/rqlite/coterie }
     # With `advise` the agents only report, and hand no leadership over when a pod stops.
     locality: { mode: act }
     # To scale down, or to replace a node:
@@ -57,6 +64,16 @@ spec:
   selector: { app.kubernetes.io/name: rqlite }
   # By number: before 1.33, a Service does not find the named ports of a native sidecar.
   ports: [{ name: http, port: 4001, targetPort: 4001 }]
+---
+# rqlite checks no password on Raft's own messages, so only its nodes may reach that port.
+apiVersion: networking.k8s.io/v1
+kind: NetworkPolicy
+metadata: { name: rqlite }
+spec:
+  podSelector: { matchLabels: { app.kubernetes.io/name: rqlite } }
+  ingress:
+    - from: [{ podSelector: { matchLabels: { app.kubernetes.io/name: rqlite } } }]
+    - ports: [{ port: 4001 }, { port: 7482 }]
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget
@@ -102,6 +119,8 @@ spec:
             - -raft-adv-addr=$(POD_NAME).rqlite-peers:4002
             - -bootstrap-expect=3
             - -join=rqlite-0.rqlite-peers:4002,rqlite-1.rqlite-peers:4002,rqlite-2.rqlite-peers:4002
+            - -auth=/etc/rqlite/auth.json
+            - -join-as=coterie
             - /data
           env:
             - { name: POD_NAME, valueFrom: { fieldRef: { fieldPath: metadata.name } } }
@@ -118,6 +137,7 @@ spec:
             capabilities: { drop: [ALL] }
           volumeMounts:
             - { name: data, mountPath: /data }
+            - { name: users, mountPath: /etc/rqlite, readOnly: true }
             - { name: tmp, mountPath: /tmp }
       containers:
         - name: agent
@@ -155,11 +175,13 @@ spec:
           volumeMounts:
             - { name: config, mountPath: /etc/coterie/config, readOnly: true }
             - { name: keys, mountPath: /etc/coterie/keys, readOnly: true }
+            - { name: users, mountPath: /etc/rqlite, readOnly: true }
             - { name: state, mountPath: /var/lib/coterie }
             - { name: tmp, mountPath: /tmp }
       volumes:
         - { name: config, configMap: { name: coterie-rqlite } }
         - { name: keys, secret: { secretName: coterie-rqlite } }
+        - { name: users, secret: { secretName: rqlite-users } }
         - { name: state, emptyDir: {} }
         - { name: tmp, emptyDir: {} }
       topologySpreadConstraints:

@@ -2,6 +2,7 @@
  * What deploy/ has for Kubernetes: a real API server accepts it, and its pods do their work with the accounts that it
  * gives them.
  */
+import { execFileSync } from "node:child_process"
 import { randomBytes } from "node:crypto"
 import { globSync, readFileSync } from "node:fs"
 import { join } from "node:path"
@@ -221,6 +222,12 @@ describe.skipIf(!requireKubernetes(suite).available)("manifests for Kubernetes",
     it("an agent beside rqlite hands the engine's leadership over before the engine stops, returns at a new address, and is scaled up and down", async (context) => {
       const kubectl = await restricted("sidecar")
       await kubectl(`create secret generic coterie-rqlite --from-literal=keys=${newSwimKey()}`)
+      const users = /auth\.json='(.*?\])'\n/s.exec(manifest("sidecar.yaml").replaceAll(/^#|'\$|'(?=",)/gm, ""))?.[1]
+      const stringData = { coterie: "agents", "auth.json": users }
+      await kubectl(
+        "create --filename=-",
+        JSON.stringify({ apiVersion: "v1", kind: "Secret", metadata: { name: "rqlite-users" }, stringData })
+      )
       await kubectl("apply --filename=-", manifest("sidecar.yaml").replace("# decommission:", "decommission:"))
       const startPod = podsOf("sidecar", "statefulset", "rqlite", context)
       const pods = await Promise.all(["rqlite-0", "rqlite-1", "rqlite-2"].map((name) => startPod(name)))
@@ -232,6 +239,15 @@ describe.skipIf(!requireKubernetes(suite).available)("manifests for Kubernetes",
       )
       const leader = pods.find(({ name }) => name === groups[0]?.leader) ?? assert.fail(JSON.stringify(groups))
       const other = pods.find((pod) => pod !== leader) ?? assert.fail()
+
+      const write = (...login: Array<string>) => {
+        const url = `http://${leader.machine.address}:4001/db/execute`
+        const curl = ["curl", "-s", "-w", "%{http_code}", "--json", '["CREATE TABLE t (k)"]', ...login, url]
+        const [program = "", ...words] = [...other.machine.within, ...curl]
+        return execFileSync(program, words, { encoding: "utf8", env: { PATH: process.env["PATH"] } })
+      }
+      assert.strictEqual(write(), "401")
+      assert.strictEqual(write("-u", "app:app"), '{"results":[{}]}200')
 
       const [agent, engine] = leader.containers
       assert.strictEqual(await agent?.stop(), 0)

@@ -7,7 +7,7 @@
  * A clock that is ahead at the start looks just like an agent that has been stopped for long. So the agent stores its
  * time now and then, and the next one goes on from there for its first day.
  */
-import { open, stat } from "node:fs/promises"
+import { appendFile, stat, utimes } from "node:fs/promises"
 import { join } from "node:path"
 
 import { monotonicMillis } from "@coterie/membership"
@@ -64,8 +64,8 @@ export const openExpiryClock = Effect.fnUntraced(function* (stateDirectory: stri
   const time = yield* makeExpiryClock(earlier)
   const store = Effect.flatMap(time, (now) =>
     tryTo(`write ${path}`, async () => {
-      const file = await open(path, "a", 0o600)
-      await file.utimes(now / 1000, now / 1000).finally(() => file.close())
+      await appendFile(path, "", { mode: 0o600 })
+      await utimes(path, now / 1000, now / 1000)
     })
   )
   yield* Effect.forkScoped(Effect.repeat(Effect.ignore(store), Schedule.spaced(jumpMillisMin / 2)))

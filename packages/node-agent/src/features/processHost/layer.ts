@@ -86,7 +86,7 @@ export const hostLayer = (config: HostConfig) =>
       }
       const open: StartGate["open"] = (mayStart) => void clones.afterCheck(() => parts.gate.open(mayStart))
       const files = yield* openGroupFiles(parts.profiles, yield* openStateFolder(config))
-      const host = replicaHost({ ...parts, gate: { ...parts.gate, open } }, replicas, ports, files, run)
+      const host = replicaHost({ ...parts, files, gate: { ...parts.gate, open } }, replicas, ports, run)
       return { ...host, backups, diskFaults, restartProblem }
     })
   )
@@ -168,10 +168,9 @@ const forwarderOf = ({ reserved }: HostParts, ports: GroupPorts, run: Run): Port
 })
 
 const replicaHost = (
-  parts: HostParts,
+  { files, ...parts }: HostParts & { readonly files: GroupFiles },
   replicas: HostedReplicas,
   ports: GroupPorts,
-  files: GroupFiles,
   run: Run
 ): ReplicaHost["Service"] => {
   const { engine, keys, profiles } = parts

@@ -22,7 +22,7 @@ export const profileNotices = async (config: HostConfig, kinds: Engines["Service
     const isOpen = !isLocal && clientCaPathIn(engine, profile.flags) === undefined
     return [
       isOpen &&
-        `${key}.flags require no certificate, so only a group's own users keep the network out; move the groups to a profile with the TLS flags that coterie init --platform writes`,
+        `${key}.flags require no certificate, so only a group's own users keep the network out; move the groups to a platform with TLS, as coterie init --platform writes it`,
       seesOtherGroups(engine, profile) &&
         `${key} lacks confine: true, so its clients can read the other groups' files, and --client-ca is refused`
     ].filter((notice) => notice !== false)

@@ -11,6 +11,7 @@ import { createHash } from "node:crypto"
 import { createReadStream } from "node:fs"
 import { stat, truncate } from "node:fs/promises"
 import { buffer } from "node:stream/consumers"
+import { pipeline } from "node:stream/promises"
 
 import { Option, Schema } from "effect"
 
@@ -57,7 +58,10 @@ export async function* labelled(
     hash.update(ready)
     yield ready
   }
-  if (!isBolt(head) && !isSqlite(head)) return yield held
+  if (!isBolt(head) && !isSqlite(head)) {
+    yield held
+    return
+  }
   const rest = isBolt(head) ? Buffer.of() : held
   const label = Buffer.alloc(isBolt(head) ? boltLabelBytes : pageBytesOf(head) - hashBytes, " ")
   const text = JSON.stringify({ schema: "backup-label/v1", group, id, sizeBytes: passedBytes + rest.length })
@@ -72,9 +76,8 @@ export const endsWithHash = async (path: string, signal?: AbortSignal): Promise<
   const start = (await stat(path)).size - hashBytes
   if (start <= 0) return false
   const hash = createHash("sha256")
-  for await (const chunk of createReadStream(path, { end: start - 1, highWaterMark: 2 ** 20, signal }))
-    hash.update(chunk)
-  return hash.digest().equals(await buffer(createReadStream(path, { start })))
+  await pipeline(createReadStream(path, { end: start - 1, highWaterMark: 2 ** 20 }), hash, { signal })
+  return (await buffer(hash)).equals(await buffer(createReadStream(path, { start })))
 }
 
 export const checksumMismatch = (): DataDamaged =>

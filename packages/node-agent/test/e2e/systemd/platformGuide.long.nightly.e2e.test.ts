@@ -8,7 +8,8 @@ import { assert, it } from "@effect/vitest"
 import { eventually } from "../AgentProcess.ts"
 import { openSite, sectionsOf } from "./site.ts"
 
-const sections = sectionsOf("platform", "machines", "recover")
+/** The test of the tenants' guide types that section, on both engines. */
+const sections = sectionsOf("platform", "machines", "recover").filter(({ title }) => title !== "Add two tenants")
 
 const suite = "the guide to a platform"
 const gates = [
@@ -25,7 +26,7 @@ const moves = "Move replicas while a client writes"
 /** Every section that has commands, in the order in which they run. */
 const order = [
   "Start the agents",
-  "Create a tenant",
+  "Create a group",
   "Switch authentication on",
   "Add a machine",
   moves,

@@ -32,7 +32,7 @@ const engines = {
   etcd: {
     write: (holder, group) => `${etcdctl(holder, group)} put key value`,
     written: /^OK$/,
-    fill: `for i in $(seq 40); do head -c 700000 /dev/urandom | base64 | ${etcdctl("acme/app", "acme")} put big$i || break; done`,
+    fill: `for i in $(seq 40); do head -c 700000 /dev/urandom | base64 | ${etcdctl("globex/app", "globex")} put big$i || break; done`,
     isFull: /NOSPACE|etcd\.noSpace/,
     mischief: [
       "member add stranger --learner --peer-urls https://10.0.0.4:9",
@@ -40,15 +40,15 @@ const engines = {
       "user grant-role root root",
       "auth enable",
       "--user root:secret user delete coterie"
-    ].map((words) => `${etcdctl("acme-next/app", "acme")} ${words}`)
+    ].map((words) => `${etcdctl("globex-next/app", "globex")} ${words}`)
   },
   rqlite: {
     write: (holder, group) => `${execute(holder, group, "CREATE TABLE IF NOT EXISTS t (k)")}; echo`,
     written: /^{"results":(?!.*error)/,
-    fill: `for i in $(seq 12); do ${execute("acme/app", "acme", "INSERT INTO notes VALUES (zeroblob(2000000))")} || break; done; echo`,
-    isFull: /acme is suspended/,
+    fill: `for i in $(seq 12); do ${execute("globex/app", "globex", "INSERT INTO notes VALUES (zeroblob(2000000))")} || break; done; echo`,
+    isFull: /globex is suspended/,
     mischief: [
-      `${curl("acme-next/app")} -X DELETE --json "{\\"id\\": \\"$(coterie group show acme | grep -o '^n3\\.\\w*')\\"}" \${acme%%,*}/remove`
+      `${curl("globex-next/app")} -X DELETE --json "{\\"id\\": \\"$(coterie group show globex | grep -o '^n3\\.\\w*')\\"}" \${globex%%,*}/remove`
     ]
   }
 }
@@ -67,36 +67,43 @@ it.skipIf(gates.some(({ available }) => !available)).each(["etcd", "rqlite"])(
       assert.isTrue(works(output), `${commands}\n${output}`)
       return output
     }
-    const follow = async (title) => {
-      for (const [, commands, shown] of blocksOf("tenants", title, engine)) await run(commands, shown)
+    const follow = async (title, page = "tenants") => {
+      for (const [, commands, shown] of blocksOf(page, title, engine)) await run(commands, shown)
     }
     const opens = async (holder, group) => written.test((await type(`${write(holder, group)}\n`)).trim())
 
-    await follow("Write the platform's files")
-    await run(blocksOf("platform", "Start the agents")[1][1])
-    await run("coterie replicas | grep -c ' up '; unset ETCDCTL_CERT ETCDCTL_KEY", "3\n")
-    await run("coterie cert ca --folder quiet; coterie cert client app --folder quiet")
+    const [init, start] = blocksOf("platform", "Start the agents")
+    await run(init[1].replace("etcd", engine))
+    await run(start[1])
+    await run("coterie replicas | grep -c ' up '", "3\n")
+    await follow("Add two tenants", "platform")
     await run(
-      "coterie group create quiet --client-ca quiet/ca.pem --max-size 20MiB; quiet=$(coterie group address quiet)"
+      "unset ETCDCTL_CERT ETCDCTL_KEY; globex=$(coterie group address globex); initech=$(coterie group address initech)"
     )
-    await run(`while [ ! -e enough ]; do ${write("quiet/app", "quiet")}; sleep 0.5; done >writes.log 2>&1 &`)
-    await follow("Add a tenant")
-    await run("acme=$(coterie group address acme)")
-    assert.deepStrictEqual([await opens("acme/app", "acme"), await opens("acme/app", "quiet")], [true, false])
+    await run(`while [ ! -e enough ]; do ${write("initech/app", "initech")}; sleep 0.5; done >writes.log 2>&1 &`)
+    assert.deepStrictEqual(
+      [await opens("globex/app", "globex"), await opens("globex/app", "initech"), await opens("initech/app", "globex")],
+      [true, false, false]
+    )
+    for (const url of ["${globex%%,*}/status", "${globex%%,*}/version", "https://10.0.0.1:7480/v1/groups"])
+      await run(`curl -sf -m 10 --cacert ca.pem ${url} || echo refused`, "refused")
     await run("ssh root@10.0.0.1 'ps -eo user=,comm=' | grep -E 'etcd|rqlited' | grep -c coterie", "2\n")
 
     await type(`${fill}\n`)
     await eventually(
-      () => type("coterie group show acme\n"),
+      () => type("coterie group show globex\n"),
       (output) => isFull.test(output)
     )
     await follow("Watch a tenant")
-    await eventually(() => opens("acme/app", "acme"), Boolean)
+    await eventually(() => opens("globex/app", "globex"), Boolean)
 
     await follow("Replace a tenant's CA")
-    assert.deepStrictEqual([await opens("acme-next/app", "acme"), await opens("acme/app", "acme")], [true, false])
+    assert.deepStrictEqual(
+      [await opens("globex-next/app", "globex"), await opens("globex/app", "globex")],
+      [true, false]
+    )
     for (const command of mischief) await run(command)
-    await run("coterie group backup quiet")
+    await run("coterie group backup initech")
     await follow("Remove a tenant")
 
     const writes = (await type("touch enough; wait; cat writes.log\n")).trim().split("\n")

@@ -99,7 +99,9 @@ for (const engine of [etcd, rqlite]) {
 
   it.skipIf(!engine.available)(`a damaged backup of ${engine.kind} lets no earlier one expire`, async () => {
     const { directory, node, take } = await withBackups(engine, { keep: "1s" })
-    const [first, second, last] = [await take(), await take(), await take()]
+    const first = await take()
+    const second = await take()
+    const last = await take()
     const path = `${directory}/${last.name}`
     writeFileSync(path, flipped(readFileSync(path), 8 * 5000))
     await until("the expiry", async () => {
@@ -132,7 +134,8 @@ for (const engine of [etcd, rqlite]) {
 it.skipIf(!etcd.available)("keeps an expired backup until the command has copied it", async () => {
   const remote = `${String(await forTest(temporaryFolder))}/later`
   const { directory, node, take } = await withBackups(etcd, { keep: "1s", command: ["cp", "{file}", `${remote}/`] })
-  const [first, last] = [await take(), await take()]
+  const first = await take()
+  const last = await take()
   const left = () => node.host.backups.prune({ endedIds: [], superseded: [] }).then(() => readdirSync(directory))
   await until("the expiry", () => Date.now() > last.expiresAt)
   assert.sameMembers(await left(), [first.name, last.name])
@@ -164,9 +167,10 @@ it.skipIf(!etcd.available)("a clock that is ahead at the start expires no backup
   }
 })
 
+const users = (name) => JSON.stringify([{ username: "*", perms: ["all"] }, { username: name }])
+
 it.skipIf(!rqlite.available)("names the files of a former group until they have changed", async () => {
   const directory: string = await forTest(temporaryFolder)
-  const users = (name) => JSON.stringify([{ username: "*", perms: ["all"] }, { username: name }])
   writeFileSync(`${directory}/acme.json`, users("former"))
   const node = await machine(rqlite, { flags: [...quickElections.rqlite, `-auth=${directory}/{group}.json`] })
   const former = async () => (await node.host.tenants.describe("acme", "default")).profile.formerFiles
