@@ -20,7 +20,7 @@ const members = ["a", "b", "c", "d", "e"]
 const leasesMillis = [timing.leaseMillis, timing.leaseMillis, 20_000]
 
 /** Which of the voters' rules a run switches off, to show that the checker notices. */
-export type BrokenRule = "refusal" | "longerLease"
+export type BrokenRule = "refusal" | "longerLease" | "changedList"
 
 /** Runs one seed. The operator never empties all files of a list, and the lists of a deploy share a voter with a file. */
 export const runAnyDeploy = (seed: number, without?: BrokenRule): ElectionMeasure => {
@@ -63,10 +63,10 @@ export const runAnyDeploy = (seed: number, without?: BrokenRule): ElectionMeasur
     const file = fileOf(id)
     if (without === "longerLease" && file !== undefined)
       diskOf(id)?.set("file", files.push({ ...file, voted: { ...file.voted, leaseMillis: 0 } }) - 1)
+    if (without === "changedList" && isVoter && file?.voted !== undefined)
+      diskOf(id)?.set("file", files.push({ ...file, voted: { ...file.voted, voters: next.voters } }) - 1)
     deployed.set(id, next)
-    // The manual says to delete the file of a removed voter.
     if (isVoter) world.start(id)
-    else diskOf(id)?.clear()
     return true
   }
 

@@ -15,6 +15,6 @@ it("no deploy and no lost file gives two leaders or a smaller token", () => {
   assert.isUndefined(firstFailure(1, 50))
 })
 
-it.for(["refusal", "longerLease"])("without the rule %s, some seed fails", (rule) => {
+it.for(["refusal", "longerLease", "changedList"])("without the rule %s, some seed fails", (rule) => {
   assert.match(firstFailure(1, 2000, rule) ?? "none", /lead/)
 })

@@ -64,6 +64,7 @@ const Messages = Schema.Array(
       asker: run,
       ...claiming,
       wasBlank: Schema.optionalKey(Schema.Boolean),
+      doubtsList: Schema.optionalKey(Schema.Boolean),
       earlierLeaseMillis: Schema.optionalKey(millis),
       lastingMillis,
       waitsFor: Schema.optionalKey(NodeId),

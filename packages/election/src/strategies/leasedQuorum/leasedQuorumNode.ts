@@ -60,13 +60,14 @@ const firstState = Effect.fnUntraced(function* (timing: LeasedQuorumTiming) {
   return yield* Effect.die(new OptionInvalid({ of: "LeasedQuorumElection", option: "voters", detail }))
 })
 
-/** Logs whom a voter without a promise is waiting for, once that has lasted for a lease. */
+/** Logs whom a voter is waiting for before its first vote, once that has lasted for a lease. */
 const warnWhileUnsure = Effect.fnUntraced(function* (current: () => LeasedQuorumState) {
   for (let pauseMillis = current().timing.leaseMillis; ; pauseMillis = 60_000) {
     yield* Effect.sleep(pauseMillis)
-    const { acceptor, awaited, self } = current()
-    if (!acceptor.isUnsure) return
-    yield* Effect.logWarning(`this node ${sayAwaited(current())}`, { event: "election.first", self, awaited })
+    const { awaited, self } = current()
+    const reason = sayAwaited(current())
+    if (reason === undefined) return
+    yield* Effect.logWarning(`this node ${reason}`, { event: "election.first", self, awaited })
   }
 })
 
@@ -118,7 +119,7 @@ export const makeLeasedQuorumNode = Effect.fnUntraced(function* (timing: LeasedQ
   const unlessOverloaded = makeAdmission()
 
   yield* announce
-  if (state.acceptor.isUnsure) yield* Effect.forkScoped(warnWhileUnsure(() => state))
+  if (sayAwaited(state) !== undefined) yield* Effect.forkScoped(warnWhileUnsure(() => state))
   return {
     apply,
     /** Applies an event from the network. It is dropped, as any message may be, when too many are waiting. */

@@ -6,8 +6,9 @@
  *
  * 1. Every other voter has had no promise at some moment since this one started. Then none of them leads with a vote that
  *    this one has forgotten, and it votes at once. So a cluster's first election needs all of its voters.
- * 2. A voter with the same settings has a promise. The cluster exists, and this one waits as after any restart. If that
- *    voter last voted under a longer lease, this one waits out that lease.
+ * 2. A voter with the same settings has a promise, and does not doubt its list (`changedList.ts`). The cluster exists, and
+ *    this one waits as after any restart. If that voter last voted under a longer lease, this one waits out that
+ *    lease.
  *
  * A sitting leader gets the vote at once, so that a new voter does not interrupt its term: while its lease runs, no
  * other leader exists.
@@ -42,7 +43,8 @@ export const hearWhileBlank = (
     const mayAskBack = message.kind === "query" && message.asksBack !== true
     return [state, queries(isNews && mayAskBack ? [from] : [], { asksBack: true })]
   }
-  if (message.asker !== state.run || !state.awaited.includes(from)) return [state, nothing]
+  if (message.asker !== state.run || !state.awaited.includes(from) || message.doubtsList === true)
+    return [state, nothing]
   const earlierEndMillis = state.startedMillis + outlastMillis(message.earlierLeaseMillis ?? 0, state.timing)
   const bootUntilMillis = Math.max(state.acceptor.bootUntilMillis, earlierEndMillis)
   const informed =

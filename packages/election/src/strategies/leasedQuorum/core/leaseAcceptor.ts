@@ -34,10 +34,21 @@ export interface LeaseAcceptor {
   readonly startedBlank: boolean
   /** It has no promise, and does not know whether it has lost one: see `blankVoter.ts`. */
   readonly isUnsure: boolean
+  /** It last voted under another list, and may have missed further ones: see `changedList.ts`. */
+  readonly listDoubt: ListDoubt | undefined
   /** `VotedUnder.lastingMillis`. 0 says that no leader has given out any lease. */
   readonly lastingMillis: number | undefined
   /** Highest epoch that the last run of each member has released: a late duplicate of a request for it is refused. */
   readonly released: ReadonlyMap<string, { readonly run: string; readonly epoch: number }>
+}
+
+/** What a voter with a changed list has learnt since its start. */
+export interface ListDoubt {
+  readonly earlier: ReadonlyArray<string>
+  /** The voters that have a promise, and run the earlier list or the new one. */
+  readonly ofEarlier: ReadonlySet<string>
+  /** The voters that run the new list. */
+  readonly ofNew: ReadonlySet<string>
 }
 
 /** How long a grant lasts on the acceptor's clock, and how much earlier its holder stops. */
@@ -63,13 +74,14 @@ export const startAcceptor = (
   earlierLeaseMillis: voted !== undefined && voted.leaseMillis > timing.leaseMillis ? voted.leaseMillis : undefined,
   startedBlank: promised === 0,
   isUnsure: promised === 0,
+  listDoubt: undefined,
   lastingMillis: voted?.lastingMillis,
   released: new Map()
 })
 
 /** Whether it must still allow for a vote that it gave before its start. */
-export const isBooting = ({ bootUntilMillis, isUnsure }: LeaseAcceptor, nowMillis: number): boolean =>
-  isUnsure || nowMillis < bootUntilMillis
+export const isBooting = ({ bootUntilMillis, isUnsure, listDoubt }: LeaseAcceptor, nowMillis: number): boolean =>
+  isUnsure || listDoubt !== undefined || nowMillis < bootUntilMillis
 
 /** The grant while it lasts. */
 export const activeGrant = ({ grant }: LeaseAcceptor, nowMillis: number): LeaseGrant | undefined =>
@@ -116,6 +128,7 @@ export const decideGrant = (
       },
       reserve: undefined,
       isUnsure: false,
+      listDoubt: undefined,
       earlierLeaseMillis: request.kind === "renew" ? undefined : acceptor.earlierLeaseMillis,
       lastingMillis: lastingAfter(acceptor, request)
     },
@@ -135,7 +148,8 @@ const refusal = (
   { epoch, isSitting, kind, run }: LeaseRequest,
   nowMillis: number
 ): LeaseRefusal | undefined => {
-  const joinsLeader = acceptor.startedBlank && (kind === "renew" || isSitting === true)
+  const mayJoin = acceptor.startedBlank || nowMillis >= acceptor.bootUntilMillis
+  const joinsLeader = mayJoin && (kind === "renew" || isSitting === true)
   if (isBooting(acceptor, nowMillis) && !joinsLeader) return "booting"
   const grant = activeGrant(acceptor, nowMillis)
   if (grant !== undefined && !isOf(grant, from, run)) return "held"

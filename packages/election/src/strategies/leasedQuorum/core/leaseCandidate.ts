@@ -19,6 +19,7 @@ export const pollFollower = (state: LeasedQuorumState, nowMillis: number): Step 
   // The wait for its turn starts when a reservation ends; else all members would be due at that same moment.
   if (
     state.acceptor.isUnsure ||
+    state.acceptor.listDoubt !== undefined ||
     !couldWin(state, nowMillis) ||
     isReservedForAnother(state.acceptor, state.self, nowMillis)
   ) {

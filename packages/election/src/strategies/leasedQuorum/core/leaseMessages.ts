@@ -87,6 +87,8 @@ export type LeaseAnswer = Claiming & {
   readonly waitsFor?: string
   /** The acceptor had no promise when it first heard from the process that asks. */
   readonly wasBlank?: boolean
+  /** The acceptor has a `listDoubt`. */
+  readonly doubtsList?: boolean
   /** The acceptor's `earlierLeaseMillis`. */
   readonly earlierLeaseMillis?: number
   /** The acceptor's `lastingMillis`, if it knows one. */

@@ -8,6 +8,7 @@
  */
 import { hearConfig } from "../../../leadership/core/otherConfigs.ts"
 import { hearWhileBlank, withAwaited } from "./blankVoter.ts"
+import { doubtList, hearWhileInDoubt, withDoubt } from "./changedList.ts"
 import { predecessorLeftMillis, rivalOf, sameRuns, twoRuns, votes } from "./incarnations.ts"
 import {
   acceptRelease,
@@ -97,7 +98,7 @@ export const startLeasedQuorum = (options: {
     standsAside: false,
     cannotSave: false
   }
-  return awaitingAll(state)
+  return doubtList(awaitingAll(state), options.voted)
 }
 
 const awaitingAll = (state: LeasedQuorumState): LeasedQuorumState =>
@@ -175,11 +176,12 @@ const received = (before: LeasedQuorumState, from: string, message: LeaseMessage
       ? [before, nothing]
       : configHeard(before, { config: configOf(told.voters, told, told.listVersion), from, nowMillis })
   const [claimed, news] = meetClaim(heard, from, message, nowMillis)
+  const informed = isMember ? hearWhileInDoubt(claimed, from, message) : claimed
   const agrees =
     message._tag === "Request"
       ? message.config === before.config
       : message._tag === "Answer" && message.verdict !== "config"
-  const [state, queries] = isMember && agrees ? hearWhileBlank(claimed, from, message, nowMillis) : [claimed, nothing]
+  const [state, queries] = isMember && agrees ? hearWhileBlank(informed, from, message, nowMillis) : [informed, nothing]
   const [next, effects] =
     !isMember && asksForClaim
       ? answerTo(state, from, message, { nowMillis, verdict: "config" })
@@ -226,7 +228,10 @@ const relist = (
     contacts: ofMembers(state.contacts),
     peers: ofMembers(state.peers)
   }
-  const next = { ...awaitingAll(listed), claims: state.claims.filter(({ settings }) => clashes(listed, settings)) }
+  const next = {
+    ...withDoubt(awaitingAll(listed), undefined),
+    claims: state.claims.filter(({ settings }) => clashes(listed, settings))
+  }
   const { role } = state
   if (role._tag === "Follower") return [next, nothing]
   if (role._tag === "Candidate") return abandon(next, role.bid, nowMillis, nowMillis)
@@ -334,6 +339,7 @@ const onRequest = (
   }
   // Each futile bid would cost the asker a term.
   else if (state.acceptor.promised === 0 && isBooting(state.acceptor, nowMillis)) verdict = "booting"
+  else if (state.acceptor.listDoubt !== undefined) verdict = "booting"
   const [answering, sent] = answerTo(next, from, message, { nowMillis, verdict })
   // This node may be the only one that hears both sides, and may stop before its next round.
   const isNewVote = verdict === "granted" && message.kind === "bid"
@@ -371,7 +377,7 @@ const answerTo = (
   const yields = yieldsVote(state, nowMillis)
   const waitsFor = awaitedClaim(state, nowMillis)?.holder
   const mayVote = !yields && waitsFor === undefined && !isBooting(state.acceptor, nowMillis)
-  const { earlierLeaseMillis, isUnsure, lastingMillis, promised } = state.acceptor
+  const { earlierLeaseMillis, isUnsure, lastingMillis, listDoubt, promised } = state.acceptor
   const answer: LeaseAnswer = {
     _tag: "Answer",
     kind: asked.kind,
@@ -390,6 +396,7 @@ const answerTo = (
     ...(waitsFor === undefined ? {} : { waitsFor }),
     ...(yields ? { yields } : {}),
     ...(state.heardWhileBlank.get(from) === asked.run && asked.kind === "query" && { wasBlank: true }),
+    ...(listDoubt !== undefined && { doubtsList: true }),
     ...(earlierLeaseMillis !== undefined && { earlierLeaseMillis }),
     ...(verdict === "granted" && lastingMillis !== undefined && { lastingMillis })
   }

@@ -143,7 +143,8 @@ const standingOfPreferred = (state: LeasedQuorumState, id: string, leader: strin
 }
 
 const standingWithout = (state: LeasedQuorumState, id: string, nowMillis: number): Reason => {
-  if (id === state.self && state.acceptor.isUnsure) return because("bootHold", sayAwaited(state))
+  const awaited = id === state.self ? sayAwaited(state) : undefined
+  if (awaited !== undefined) return because("bootHold", awaited)
   const bootMillis = state.acceptor.bootUntilMillis - nowMillis
   return (
     bidOf(state, id, nowMillis) ??
@@ -154,9 +155,15 @@ const standingWithout = (state: LeasedQuorumState, id: string, nowMillis: number
   )
 }
 
-/** Says whom a voter without a promise is waiting for. */
-export const sayAwaited = ({ awaited }: LeasedQuorumState): string =>
-  `has never voted, or has lost its state, and a first election needs every voter: waiting for ${awaited.join(", ")}`
+/** Says whom this node is waiting for, if it has no promise or doubts its list. */
+export const sayAwaited = ({ acceptor, awaited, members }: LeasedQuorumState): string | undefined => {
+  const { isUnsure, listDoubt } = acceptor
+  if (isUnsure)
+    return `has never voted, or has lost its state, and a first election needs every voter: waiting for ${awaited.join(", ")}`
+  if (listDoubt === undefined) return undefined
+  const missing = members.filter((id) => !listDoubt.ofNew.has(id))
+  return `last voted among ${listDoubt.earlier.join(", ")}, and needs a majority of them, or every new voter: waiting for ${missing.join(", ")}`
+}
 
 const contending = (state: LeasedQuorumState, id: string, nowMillis: number): Reason => {
   if (reservedFor(state.acceptor, nowMillis) === id) return because("successor", "leadership was transferred to it")
