@@ -22,7 +22,6 @@ import { checkSignal } from "./lead/checkSignal.ts"
 import { openStore } from "./lead/openStore.ts"
 import type { Leading } from "./lead/promiseWork.ts"
 import { untilProcessStops } from "./lead/untilProcessStops.ts"
-import { layerSuspendClock } from "./leadership/SuspendClock.ts"
 import type { LeaseStore } from "./stores/LeaseStore.ts"
 
 export { type OpenJobsOptions, type RunOnceOptions } from "./jobs/jobOptions.ts"
@@ -108,7 +107,7 @@ export const openJobs = async (options: OpenJobsOptions): Promise<Jobs> => {
 const lastWordsMillis = 50
 
 const open = Effect.fnUntraced(function* (options: OpenJobsOptions) {
-  const base = yield* Layer.build(Layer.merge(layerLogger(options.logger), layerSuspendClock))
+  const base = yield* Layer.build(layerLogger(options.logger))
   return yield* Effect.gen(function* () {
     const settings = yield* checkJobsOptions(options)
     const store = yield* Layer.build(yield* openStore(settings.store, settings.lease))

@@ -106,27 +106,20 @@ it.each([
   [{ store: undefined }, /openJobs: .*store/],
   [{ store: "mysql://db" }, /openJobs: store must begin with/],
   [{ store: "sqlite:/no/such/directory/app.db" }, /no\/such\/directory/],
+  [{ handover: 5 }, /openJobs: handover is not an option.*Did you mean handOver/],
   [{ lease: 10 }, /lease must be 500 ms to 1 day/],
   [{ logger: {} }, /logger must be/],
   [{ signal: true }, /signal must be an AbortSignal/]
 ])("refuses %o", (options, message) => expect(open(options)).rejects.toThrow(message))
 
-it("warns of an unknown option, and refuses a wrong job", async () => {
-  const { lines, runOnce } = await open({ handover: 5 })
-  expect(lines[0].message).toMatch(/^openJobs: ignores handover; the options are .*handOver/)
+it("refuses a wrong job", async () => {
+  const { runOnce } = await open()
   const run = (options) => runOnce({ ...report, ...options }, () => expect.unreachable())
   await expect(run({ period: 30 })).rejects.toThrow("runOnce: period must be 100 ms to 366 days, not 30 ms")
   await expect(run({ name: "daily report" })).rejects.toThrow(/runOnce: name must be letters, digits/)
   await expect(run({ name: "x".repeat(60) })).rejects.toThrow(/has 65 characters, and may have 64/)
+  await expect(run({ timeOut: "1s" })).rejects.toThrow(/runOnce: timeOut is not an option/)
   await expect(runOnce(report)).rejects.toThrow(/must be the job/)
-})
-
-it("warns once of an unknown option of a job", async () => {
-  const { lines, runOnce } = await open()
-  for (const _ of [1, 2]) await runOnce({ ...report, timeOut: "1s" }, () => {})
-  expect(lines.filter(({ level }) => level === "warn").map(({ message }) => message)).toEqual([
-    "runOnce: ignores timeOut; the options are name, period, timeout, now"
-  ])
 })
 
 it("aborts a job after its timeout, and records a failure even if the job then returns", async () => {

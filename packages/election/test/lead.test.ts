@@ -7,7 +7,7 @@ import { freePorts, pollUntil } from "@coterie/tools-engines"
 import { assert, describe, it, vi } from "@effect/vitest"
 import { Effect } from "effect"
 
-import { lead, type Leading, type LeadOptions } from "../src/lead.ts"
+import { joinElection, lead, type Leading, type LeadOptions } from "../src/lead.ts"
 import { temporaryFolder } from "./support/temporaryFolder.ts"
 
 /** Longer than a busy machine stalls. */
@@ -25,6 +25,8 @@ const until = (condition: () => boolean) =>
   pollUntil(() => (condition() ? undefined : "not yet"), { timeoutMillis: 60_000 })
 
 const untilAborted = ({ signal }: Leading) => setTimeout(60_000, undefined, { signal })
+
+const three = { a: "http://10.0.0.1:7070", b: "http://10.0.0.2:7070", c: "http://10.0.0.3:7070" }
 
 describe("lead", () => {
   it.live("returns what the work returns, and hands over to the next process", () =>
@@ -147,11 +149,14 @@ describe("lead", () => {
         Effect.gen(function* () {
           const signal = yield* Effect.abortSignal
           const all = Object.keys(peers).map((self) =>
-            lead({ peers, self, stateFile: join(folder, self), lease, signal }, async (leading) => {
-              leading.check()
-              order.push(`${self} leads`)
-              await untilAborted(leading)
-            })
+            lead(
+              { peers, self, secret: "sixteen characters", stateFile: join(folder, self), lease, signal },
+              async (leading) => {
+                leading.check()
+                order.push(`${self} leads`)
+                await untilAborted(leading)
+              }
+            )
           )
           yield* Effect.promise(() => until(() => order.length === 1))
           return all
@@ -162,25 +167,31 @@ describe("lead", () => {
     }).pipe(Effect.scoped)
   )
 
-  it.live("warns of a misspelt option without its value, and of one that a store does not use, and still leads", () =>
-    inFile(async (options) => {
-      const log = vi.spyOn(console, "log").mockReturnValue()
-      try {
-        assert.strictEqual(
-          await lead({ ...options, nmae: "secret", stateFile: "unused" } as LeadOptions, () => "leads"),
-          "leads"
+  it.live("gives no vote to a peer without the secret, unless the others still accept plaintext", () =>
+    Effect.gen(function* () {
+      const folder = yield* temporaryFolder
+      const ports = yield* Effect.promise(() => freePorts(3))
+      const peers = Object.fromEntries(["a", "b", "c"].map((id, index) => [id, `http://127.0.0.1:${ports[index]}`]))
+      const secret = "sixteen characters"
+      const said = []
+      const logger = { info() {}, warn: (_, message) => said.push(message), error() {} }
+      const joinAs = (self, trust) =>
+        Effect.acquireRelease(
+          Effect.promise(() => joinElection({ peers, self, stateFile: join(folder, self), lease, logger, ...trust })),
+          (election) => Effect.promise(election.stop)
         )
-        const said = log.mock.calls.flat().join(" ")
-        assert.include(
-          said,
-          'lead: ignores "nmae"; the options are store, peers, self, stateFile, lease, name, handOver, signal, logger'
-        )
-        assert.include(said, "lead: ignores stateFile")
-        assert.notInclude(said, "secret")
-      } finally {
-        log.mockRestore()
-      }
-    })
+      // The first election needs every peer.
+      const a = yield* joinAs("a", { plaintext: true })
+      yield* Effect.scoped(
+        Effect.gen(function* () {
+          for (const self of ["b", "c"]) yield* joinAs(self, { secret })
+          yield* Effect.promise(() => until(() => said.filter((line) => line.startsWith("this node")).length >= 3))
+          assert.isFalse(a.isLeader())
+        })
+      )
+      for (const self of ["b", "c"]) yield* joinAs(self, { secret, plaintext: true })
+      yield* Effect.promise(() => until(a.isLeader))
+    }).pipe(Effect.scoped)
   )
 
   it.live("takes undefined as unset, and sends its lines to a logger", () =>
@@ -237,6 +248,13 @@ describe("lead", () => {
     [
       { peers: { a: "http://10.0.0.1:7070", b: "http://10.0.0.2:7070" }, self: "a", stateFile: "a" },
       "lead: peers must be three or more: of two, neither leads without the other; a store serves two"
+    ],
+    [{ peers: three, self: "a", stateFile: "a" }, /^lead: secret is needed with peers: .* or set plaintext: true/],
+    [{ store: "sqlite:x", secret: "sixteen characters" }, "lead: secret is for peers, not for a store"],
+    [{ store: "sqlite:x", stateFile: "a" }, "lead: stateFile is for peers; a store keeps the state itself"],
+    [
+      { store: "sqlite:x", leese: "5s" },
+      /^lead: leese is not an option; the options are store, .*Did you mean lease\?$/
     ],
     [
       { store: "sqlite:/nowhere/app.db" },

@@ -5,7 +5,7 @@
  * cannot change the engine's members. If the driver has `inspect`, it passes over replicas that lag or are damaged.
  */
 import type { ConsensusError, ConsensusGroups, EngineReading, GroupStatus } from "@coterie/election"
-import { checkLayerOptions } from "@coterie/membership/internal/options"
+import { checkOptions } from "@coterie/membership/internal/options"
 import { Context, type Duration, Effect, Equal, Layer, type Stream } from "effect"
 
 import type { LatencyMatrix } from "./latency/core/latencyMatrix.ts"
@@ -157,7 +157,7 @@ export class LeaderLocality extends Context.Service<
   ): Layer.Layer<LeaderLocality, never, ConsensusGroups | RttProbe> =>
     Layer.effect(
       LeaderLocality,
-      Effect.flatMap(checkLayerOptions("LeaderLocality", LocalityOptions, options), (checked) =>
+      Effect.flatMap(checkOptions("LeaderLocality", LocalityOptions, options), (checked) =>
         Effect.andThen(
           warnOfUnusedOptions(checked),
           makeReconciler(checked, { checkTransfer, dataReading, draining, machineOf })

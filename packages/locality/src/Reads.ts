@@ -4,7 +4,7 @@
  * A read with `bounded_staleness:S` sees every write that was acknowledged to any client more than S seconds before the
  * read began. If the replica cannot prove that, the read becomes a strong one.
  */
-import { layerSuspendClock, type ReadLevel } from "@coterie/election"
+import type { ReadLevel } from "@coterie/election"
 import { Context, Duration, Effect, Layer } from "effect"
 
 import { type CacheLimits, checkCache, checkRead, type ReadOptions } from "./reads/checkRead.ts"
@@ -70,10 +70,7 @@ export const makeReads = Effect.fnUntraced(function* (input: ReadsOptionsInput) 
   const { targetOf, ...positions } = yield* openEngine(options)
   const { interval, store, timeout } = options
   const hasVoter = positions.confirmedNearby !== undefined
-  const replica = yield* Effect.provide(
-    trackReplica({ group: store, ...positions, interval, idleAfter, hasVoter }),
-    yield* Layer.build(layerSuspendClock)
-  )
+  const replica = yield* trackReplica({ group: store, ...positions, interval, idleAfter, hasVoter })
   const timedOut = () => {
     const reason = replica.problem()?.reason.message
     const detail = `the read took longer than ${Duration.format(timeout)}${reason === undefined ? "" : `; ${reason}`}`

@@ -29,7 +29,7 @@ describe("openReads", () => {
     [{ interval: 1 }, /interval must be at least 50 ms/],
     [{ timeout: 0 }, /timeout must be more than zero/],
     [{ logger: {} }, /logger must be an object with the methods/],
-    [{ timeOut: 5 }, /"timeOut" is not an option/]
+    [{ timeOut: 5 }, /timeOut is not an option/]
   ])("refuses %j", async (options, message) => {
     await expect(openReads({ store, ...options } as never)).rejects.toThrow(message)
   })

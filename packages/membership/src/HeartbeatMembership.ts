@@ -25,10 +25,8 @@ import { makeSetMetadata } from "./members/setMetadata.ts"
 import { Membership } from "./Membership.ts"
 import { keepRunning } from "./platform/keepRunning.ts"
 import { checked } from "./platform/options.ts"
-import { warnOfUnknownIn } from "./platform/unknownOptions.ts"
 
 const build = Effect.fnUntraced(function* (input: HeartbeatOptionsInput) {
-  yield* warnOfUnknownIn("HeartbeatMembership", HeartbeatOptions.ast, input)
   const options = yield* checked(HeartbeatOptions, HeartbeatOptionsInvalid, input)
   const transport = yield* HeartbeatTransport
   const node = yield* makeHeartbeatNode(options)

@@ -15,7 +15,7 @@ import { CallFailed, PeerCalls } from "./calls/PeerCalls.ts"
 import { Membership, type NodeId } from "./Membership.ts"
 import { keepRunning } from "./platform/keepRunning.ts"
 import { makeLoopMetrics } from "./platform/LoopMetrics.ts"
-import { checkLayerOptions, duration, timeProblem, withDefault } from "./platform/options.ts"
+import { checkOptions, duration, timeProblem, withDefault } from "./platform/options.ts"
 
 /** What the latest calls to a peer have shown. */
 export type PeerReach = "reachable" | "unreachable"
@@ -93,7 +93,7 @@ export class Reachability extends Context.Service<
   static readonly layer = (
     options: ReachabilityOptions = {}
   ): Layer.Layer<Reachability, never, Membership | PeerCalls> =>
-    Layer.effect(Reachability, Effect.flatMap(checkLayerOptions("Reachability", Options, options), make)).pipe(
+    Layer.effect(Reachability, Effect.flatMap(checkOptions("Reachability", Options, options), make)).pipe(
       Layer.provide(CircuitBreaker.layerStoreMemory())
     )
 }

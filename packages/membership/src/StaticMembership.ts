@@ -14,7 +14,7 @@ import {
   type NodeId
 } from "./Membership.ts"
 import { monotonicMillis } from "./platform/monotonicMillis.ts"
-import { checkLayerOptions } from "./platform/options.ts"
+import { checkOptions } from "./platform/options.ts"
 
 /** Options of `StaticMembership`. */
 export interface StaticMembershipOptions {
@@ -47,7 +47,7 @@ const Options = Schema.Struct({
 })
 
 const make = Effect.fnUntraced(function* (options: StaticMembershipOptions) {
-  const { self } = yield* checkLayerOptions("StaticMembership", Options, options)
+  const { self } = yield* checkOptions("StaticMembership", Options, options)
   const feed = yield* makeChangeFeed<MembershipChange>("membership")
   const startMillis = yield* monotonicMillis
   const members = new Map<NodeId, Member>()

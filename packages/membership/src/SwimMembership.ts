@@ -11,7 +11,6 @@ import { makeKeyring, withoutKeys } from "./keyring/Keyring.ts"
 import { makeSetMetadata } from "./members/setMetadata.ts"
 import { Membership } from "./Membership.ts"
 import { checked } from "./platform/options.ts"
-import { warnOfUnknownIn } from "./platform/unknownOptions.ts"
 import { capability } from "./swim/core/table/memberRecord.ts"
 import { type GenerationFileFailed, nextGeneration, saveGeneration } from "./swim/generationFile.ts"
 import { makeLargeLabels } from "./swim/largeLabels.ts"
@@ -28,7 +27,6 @@ import { settingsOf, SwimOptions, type SwimOptionsInput, SwimOptionsInvalid } fr
 import { SwimTransport } from "./swim/SwimTransport.ts"
 
 const build = Effect.fnUntraced(function* (input: SwimOptionsInput) {
-  yield* warnOfUnknownIn("SwimMembership", SwimOptions.ast, input)
   const options = yield* checked(SwimOptions, SwimOptionsInvalid, input)
   const transport = yield* SwimTransport
   const keys = yield* keysOf(options)

@@ -189,7 +189,7 @@ describe.concurrent("joinCluster", () => {
     [{ keys: "c2VjcmV0" }, /^joinCluster: keys must be an array of strings(?!.*c2VjcmV0)/],
     [{ keys: [undefined] }, /keys must be an array of strings/],
     [{ keys: ["c2VjcmV0"] }, /32/],
-    [{ seed: ["127.0.0.1:1"] }, /there is no option seed; there are .*seeds/],
+    [{ seed: ["127.0.0.1:1"] }, /seed is not an option; .*Did you mean seeds/],
     [{ port: "7946" }, /^joinCluster: port /],
     [{ labels: { port: 80 } }, /labels/],
     [{ host: "0.0.0.0" }, /set advertise/]

@@ -1,6 +1,6 @@
 /** The planner takes the owners and loads of the shards, and finds the moves that are worth making. */
 import { logSeldom } from "@coterie/membership/internal/logSeldom"
-import { checkLayerOptions } from "@coterie/membership/internal/options"
+import { checkOptions } from "@coterie/membership/internal/options"
 import { Context, Effect, Layer, Schema, Semaphore } from "effect"
 
 import type { ExplainedPlan, Plan } from "./planner/core/model/plan.ts"
@@ -39,7 +39,7 @@ export class Planner extends Context.Service<
    * round. A value outside its range is a defect (`OptionInvalid`): decode untrusted options with `PlannerOptions`.
    */
   static readonly layer = (options: PlannerOptionsInput = {}): Layer.Layer<Planner> =>
-    Layer.effect(Planner, Effect.flatMap(checkLayerOptions("Planner", PlannerOptions, options), makePlanner))
+    Layer.effect(Planner, Effect.flatMap(checkOptions("Planner", PlannerOptions, options), makePlanner))
 }
 
 /** A search of some tens of milliseconds. Most small clusters need far less, and so never start a thread. */

@@ -6,7 +6,7 @@
  * while it cannot read the overrides.
  */
 import { reportDefect } from "@coterie/membership/internal/keepRunning"
-import { checkLayerOptions } from "@coterie/membership/internal/options"
+import { checkOptions, OptionInvalid } from "@coterie/membership/internal/options"
 import { Cause, Context, DateTime, Duration, Effect, Latch, Layer, PubSub, Semaphore, Stream } from "effect"
 
 import type { DecidedPlan } from "./planner/core/explain/explain.ts"
@@ -71,7 +71,7 @@ export class Rebalancer extends Context.Service<
   static readonly layerPlacement = (
     options: RebalancerOptionsInput = {}
   ): Layer.Layer<Rebalancer, never, PlacementInputs | MigrationDispatcher> =>
-    Layer.effect(Rebalancer, Effect.flatMap(checkOptions(options), makeRebalancer))
+    Layer.effect(Rebalancer, Effect.flatMap(checkLoopOptions(options), makeRebalancer))
 
   /** Runs the loop until the scope ends. */
   static readonly layerRun: Layer.Layer<never, never, Rebalancer> = Layer.effectDiscard(
@@ -79,12 +79,12 @@ export class Rebalancer extends Context.Service<
   )
 }
 
-const checkOptions = Effect.fnUntraced(function* (given: RebalancerOptionsInput) {
-  const misplaced = Object.keys(PlannerOptions.fields).filter((name) => name in given)
-  if (misplaced.length > 0)
-    yield* Effect.logWarning(`Rebalancer: pass ${misplaced.join(" and ")} to Planner.layer instead`)
-  return yield* checkLayerOptions("Rebalancer", RebalancerOptions, given)
-})
+const checkLoopOptions = (given: RebalancerOptionsInput): Effect.Effect<RebalancerOptions> => {
+  const option = Object.keys(PlannerOptions.fields).find((name) => name in given)
+  return option === undefined
+    ? checkOptions("Rebalancer", RebalancerOptions, given)
+    : Effect.die(new OptionInvalid({ of: "Rebalancer", option, detail: `pass ${option} to Planner.layer instead` }))
+}
 
 const makeRebalancer = Effect.fnUntraced(function* (options: RebalancerOptions) {
   const services = yield* Effect.context<PlacementInputs>()

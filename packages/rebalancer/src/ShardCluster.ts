@@ -2,9 +2,9 @@
  * The cluster below a program's kinds of shards, with Effect. It takes the options of `runShards` that say how the
  * processes find each other. All kinds share its election.
  */
-import { Election, SuspendClock } from "@coterie/election"
+import { Election } from "@coterie/election"
 import { Membership, PeerCalls } from "@coterie/membership"
-import { checkLayerOptions, type OptionInvalid, type OptionsInput } from "@coterie/membership/internal/options"
+import { checkOptions, type OptionInvalid, type OptionsInput } from "@coterie/membership/internal/options"
 import { Context, Effect, Layer, Schema } from "effect"
 
 import { shardSetOptions } from "./shards/model/ShardsOptions.ts"
@@ -28,12 +28,9 @@ export type ShardClusterOptions = OptionsInput<typeof Options>
 
 type Provided = Election | Membership | PeerCalls | ShardDirectory
 
-/**
- * Any other service would replace one of the program, such as its own `LeaseStore`. The kinds look for the last two,
- * which no program provides for another purpose.
- */
+/** Any other service would replace one of the program, such as its own `LeaseStore`. The kinds look for the last one. */
 const namedOnly = (all: Context.Context<Provided>): Context.Context<Provided> =>
-  Context.pick(Election, Membership, PeerCalls, ShardDirectory, KindSupervisor, SuspendClock)(all)
+  Context.pick(Election, Membership, PeerCalls, ShardDirectory, KindSupervisor)(all)
 
 /**
  * Provides what the layers of kinds and `leaderTask` need in production.
@@ -58,11 +55,11 @@ export const ShardCluster = {
     input: ShardClusterOptions
   ): Layer.Layer<Election | Membership | PeerCalls | ShardDirectory, Exclude<BootstrapFailure, OptionInvalid>> =>
     Layer.unwrap(
-      Effect.map(checkLayerOptions("ShardCluster", Options, input), (options) =>
+      Effect.map(checkOptions("ShardCluster", Options, input), (options) =>
         Layer.merge(Layer.effect(KindSupervisor, superviseKinds(options)), serveOps(options)).pipe(
           // Without it, no shard would get an owner while a process without kinds leads.
           Layer.provideMerge(ShardDirectory.layer({ interval: intervalOf(options) })),
-          Layer.provideMerge(bootstrap("ShardCluster", options)),
+          Layer.provideMerge(bootstrap(options)),
           Layer.catchTag("OptionInvalid", (error) => Layer.effectContext<Provided, never, never>(refuseOption(error))),
           Layer.flatMap((all) => Layer.succeedContext(namedOnly(all)))
         )

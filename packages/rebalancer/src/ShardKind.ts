@@ -142,7 +142,7 @@ function make<
 function make(options: ShardKindOptions & { readonly rpcs?: AnyRpcGroup }): unknown {
   const { name, shards } = checkKindOptions(options)
   const codecs = codecsOf(options)
-  const methods = options.rpcs && methodsOf(options.rpcs)
+  const methods = options.rpcs && methodsOf(options.rpcs, { onExcessProperty: options.onExcessProperty })
   const serviceOf = (built: ShardsService) => ({ ...kindClient(built, codecs), ...entityService(methods ?? [], built) })
   const key = Context.Service<ShardsOf<string>, ReturnType<typeof serviceOf>>(`@coterie/rebalancer/ShardKind/${name}`)
 

@@ -100,21 +100,21 @@ for (const [name, nodes, election] of [
 describe("a layer names a wrong or unknown option", () => {
   for (const [layer, expected] of [
     [Planner.layer({ start: 0.03 }), "Planner: settle must be less than start (0.03), not 0.05"],
-    [Planner.layer({ maxMove: 1 }), "Planner: ignores maxMove;"],
+    [Planner.layer({ maxMove: 1 }), "Planner: maxMove is not an option;"],
     [FilePromiseStore.layer(undefined), "FilePromiseStore: path is missing"],
     [FilePromiseStore.layer(""), "FilePromiseStore: path must"],
     [SqlitePromiseStore.layer({ path: "", node: "a" }), "SqlitePromiseStore: path"],
     [InMemoryGroups.layer({}), "InMemoryGroups: groups is missing"],
     [Rebalancer.layerPlacement({ movesPerNode: 1 }), "pass movesPerNode to Planner.layer"],
-    [Rebalancer.layerPlacement({ weights: {} }), "Rebalancer: ignores weights;"],
-    [LeaseElection.layer({ self: "a", nmae: "x" }), "LeaseElection: ignores nmae;"],
+    [Rebalancer.layerPlacement({ weights: {} }), "Rebalancer: weights is not an option;"],
+    [LeaseElection.layer({ self: "a", nmae: "x" }), "LeaseElection: nmae is not an option;"],
     [StaticMembership.layer({}), "StaticMembership: self is missing"],
     [
       HeartbeatMembership.layer({ cluster: "c", self: "a", peers: [{ id: "a", adress: "a" }] }),
-      "HeartbeatMembership.peers: ignores adress;"
+      "peers[0].adress is not an option;"
     ],
     [UdpTransport.layer({ port: Number.NaN }), "UdpTransport: port must be"],
-    [HttpTransport.layerListening({ port: 0 }), "HttpTransport: listen is missing"]
+    [HttpTransport.layerListening({}), "HttpTransport: listen is missing"]
   ])
     it.effect(expected, () =>
       Effect.gen(function* () {

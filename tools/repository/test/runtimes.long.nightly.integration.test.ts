@@ -160,7 +160,9 @@ describe.skipIf(!hasEngines)("the packed packages", () => {
         const ids = ["a", "b", "c"]
         const ports = await freePorts(3)
         const peers = Object.fromEntries(ids.map((id, index) => [id, `http://localhost:${ports[index]}`]))
-        const all = ids.map((self) => campaign(folder, { self, peers, stateFile: `${self}/state/votes.json` }))
+        const all = ids.map((self) =>
+          campaign(folder, { self, peers, secret: "sixteen characters", stateFile: `${self}/state/votes.json` })
+        )
         const [index, token] = await Promise.any(all.map(async (one, index) => [index, await tokenOf(one)]))
         await stop(all[index], folder, ids[index])
         assert.isAbove(await Promise.any(all.toSpliced(index, 1).map(tokenOf)), token)

@@ -5,7 +5,7 @@
  * a call to a hung replica immediately fails with `TimedOut`. No replica campaigns by itself: `elect` sets the next
  * leader.
  */
-import { checkLayerOptions } from "@coterie/membership/internal/options"
+import { checkOptions } from "@coterie/membership/internal/options"
 import { Context, Duration, Effect, Layer, Schema } from "effect"
 
 import {
@@ -101,7 +101,7 @@ export class InMemoryGroups extends Context.Service<
   static readonly layer = (options: InMemoryGroupsOptions): Layer.Layer<InMemoryGroups> =>
     Layer.effect(
       InMemoryGroups,
-      Effect.map(checkLayerOptions("InMemoryGroups", Options, options, otherOptions), () => makeWorld(options))
+      Effect.map(checkOptions("InMemoryGroups", Options, options, otherOptions), () => makeWorld(options))
     )
 
   /** The `ConsensusGroups` of one simulated node. */

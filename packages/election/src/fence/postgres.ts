@@ -5,7 +5,7 @@
  * It works with the fencing tokens of any election. A leader that stalls in the middle of a write blocks the next
  * leader for `timeout`; then the server ends its transaction.
  */
-import { checkLayerOptions, duration, timeProblem } from "@coterie/membership/internal/options"
+import { checkOptions, duration, timeProblem } from "@coterie/membership/internal/options"
 import { Effect, Schema, Semaphore } from "effect"
 import { escapeIdentifier, type Pool, type PoolClient } from "pg"
 
@@ -58,7 +58,7 @@ export const postgresFence = Effect.fn("postgresFence")(function* (
   pool: Pool,
   options: (typeof PostgresFenceOptions)["~type.make.in"] = {}
 ): Effect.fn.Return<PostgresFence, FenceFailed> {
-  const { election, schema, timeout } = yield* checkLayerOptions("fence/postgres", PostgresFenceOptions, options)
+  const { election, schema, timeout } = yield* checkOptions("fence/postgres", PostgresFenceOptions, options)
   const turn = yield* Semaphore.make(1)
   const table = `${escapeIdentifier(schema ?? "public")}.coterie_fence`
   const transact = makeTransact(pool, timeout)

@@ -7,7 +7,7 @@
  */
 import type { DatabaseSync } from "node:sqlite"
 
-import { checkLayerOptions, duration, timeProblem } from "@coterie/membership/internal/options"
+import { checkOptions, duration, timeProblem } from "@coterie/membership/internal/options"
 import { Effect, Predicate, Schema, type Scope, Semaphore } from "effect"
 
 import { createLeaseTable, leaseTable } from "../stores/leaseSql.ts"
@@ -54,7 +54,7 @@ const selectHighest = `SELECT max(token, coalesce((SELECT epoch FROM ${leaseTabl
 export const sqliteFence = Effect.fn("sqliteFence")(function* (
   options: (typeof SqliteFenceOptions)["~type.make.in"]
 ): Effect.fn.Return<SqliteFence, FenceFailed, Scope.Scope> {
-  const { election, path, timeout } = yield* checkLayerOptions("fence/sqlite", SqliteFenceOptions, options)
+  const { election, path, timeout } = yield* checkOptions("fence/sqlite", SqliteFenceOptions, options)
   const turn = yield* Semaphore.make(1)
   /** Waits while the file is busy. */
   const run = <A>(statements: () => A): Effect.Effect<A, FenceFailed> =>

@@ -10,7 +10,6 @@ import {
   type OptionsInput,
   Time,
   timeProblem,
-  warnOfUnknown,
   wrongOption
 } from "@coterie/membership/internal/options"
 import type { LoggerOption } from "@coterie/membership/internal/programLogger"
@@ -44,7 +43,7 @@ const Options = Schema.Struct({
   handOver: duration("10 seconds")
 }).check(Schema.makeFilter((options) => placeProblem(options) ?? timeProblem(options)))
 
-/** Options of `openJobs`. An option that is `undefined` counts as unset, and an unknown option causes a warning. */
+/** Options of `openJobs`. An option that is `undefined` counts as unset. */
 export type OpenJobsOptions = OptionsInput<typeof Options> &
   LoggerOption & {
     /** Calls `stop()` when it is aborted. Without it, SIGTERM and SIGINT do that. */
@@ -53,8 +52,7 @@ export type OpenJobsOptions = OptionsInput<typeof Options> &
 
 /** The options with every default filled in. An invalid option is a defect (`OptionInvalid`). */
 export const checkJobsOptions = Effect.fnUntraced(function* (input: OpenJobsOptions) {
-  const options = yield* checkOptions("openJobs", Options, input)
-  yield* warnOfUnknown("openJobs", [...Object.keys(Options.fields), "signal", "logger"], input)
+  const options = yield* checkOptions("openJobs", Options, input, ["signal", "logger"])
   const {
     lease = isKubernetes(options.store) ? kubernetesLease : Duration.seconds(10),
     self = `${hostname()}-${process.pid}`
@@ -87,7 +85,7 @@ const JobOptions = Schema.Struct({
   now: Schema.optionalKey(Schema.Boolean)
 }).check(Schema.makeFilter((options) => periodProblem(options) ?? timeProblem(options)))
 
-/** Identifies a scheduled job. Every replica must pass the same `name` and `period`. An unknown option causes a warning. */
+/** Identifies a scheduled job. Every replica must pass the same `name` and `period`. */
 export type RunOnceOptions = OptionsInput<typeof JobOptions>
 
 /** The name of a job's lease. A wrong name is a defect (`OptionInvalid`). */
@@ -101,6 +99,4 @@ export const leaseNameOf = Effect.fnUntraced(function* (of: string, application:
 
 /** The job's options. An invalid option is a defect (`OptionInvalid`). */
 export const checkJobOptions = (input: RunOnceOptions): Effect.Effect<typeof JobOptions.Type> =>
-  Effect.tap(checkOptions("runOnce", JobOptions, input), () =>
-    warnOfUnknown("runOnce", Object.keys(JobOptions.fields), input)
-  )
+  checkOptions("runOnce", JobOptions, input)

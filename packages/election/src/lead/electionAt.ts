@@ -13,12 +13,15 @@ import type { LoggerOption } from "@coterie/membership/internal/programLogger"
 import { Effect, Layer, Schema } from "effect"
 
 import type { Election } from "../Election.ts"
-import { layerSuspendClock } from "../leadership/SuspendClock.ts"
 import { LeaseStore, type LeaseStoreError } from "../stores/LeaseStore.ts"
 import { LeaseElection } from "../strategies/lease/LeaseElection.ts"
 import type { electionAmong } from "./electionAmong.ts"
-import { placeOptions, placeProblem, warnOfStateFile } from "./meetingPlace.ts"
+import { misplaced, type Place, placeOptions, placeProblem } from "./meetingPlace.ts"
 import { isKubernetes, kubernetesLease, openStore } from "./openStore.ts"
+
+/** With a store, the processes of `lead` never talk to each other. */
+const trustProblem = (options: Place) =>
+  options.store === undefined ? undefined : misplaced(options, ["secret", "plaintext"], "peers, not for a store")
 
 const Options = Schema.Struct({
   ...placeOptions,
@@ -29,12 +32,9 @@ const Options = Schema.Struct({
    * s.
    */
   handOver: duration("10 seconds")
-}).check(Schema.makeFilter((options) => placeProblem(options) ?? timeProblem(options)))
+}).check(Schema.makeFilter((options) => placeProblem(options) ?? trustProblem(options) ?? timeProblem(options)))
 
-/**
- * Options of `lead`. Set either `store` or `peers`. An option that is `undefined` counts as unset, and an unknown
- * option causes a warning.
- */
+/** Options of `lead`. Set either `store` or `peers`. An option that is `undefined` counts as unset. */
 export type LeadOptions = OptionsInput<typeof Options> &
   LoggerOption & {
     /** Stops the work and hands leadership over when it is aborted. Without it, SIGTERM and SIGINT do that. */
@@ -43,7 +43,7 @@ export type LeadOptions = OptionsInput<typeof Options> &
 
 /** The options with every default filled in. An invalid option is a defect (`OptionInvalid`). */
 export const checkLeadOptions = (input: LeadOptions): Effect.Effect<typeof Options.Type> =>
-  checkOptions("lead", Options, input)
+  checkOptions("lead", Options, input, ["signal", "logger"])
 
 type Store = LeaseStore["Service"]
 
@@ -58,36 +58,21 @@ export const electionAt = (
   input: OptionsInput<typeof Options>,
   wrap = (store: Store): Store => store
 ): Layer.Layer<Election, JoinFailure> =>
-  warnOfUnknown(input).pipe(
-    Effect.andThen(warnOfStateFile("lead", input)),
-    Effect.andThen(checkLeadOptions(input)),
+  checkLeadOptions(input).pipe(
     Effect.flatMap((options) => choose(options, wrap)),
-    Layer.unwrap,
-    Layer.provide(layerSuspendClock)
+    Layer.unwrap
   )
-
-/**
- * Plain JavaScript has no compiler to catch a misspelt option. Rejecting it would break programs that pass their whole
- * settings object.
- */
-const warnOfUnknown = (input: object): Effect.Effect<void> => {
-  const known = [...Object.keys(Options.fields), "signal", "logger"]
-  const unknown = Object.keys(input).filter((key) => !known.includes(key))
-  if (unknown.length === 0) return Effect.void
-  const names = unknown.map((key) => JSON.stringify(key)).join(", ")
-  return Effect.logWarning(`lead: ignores ${names}; the options are ${known.join(", ")}`)
-}
 
 const choose = (
   options: typeof Options.Type,
   wrap: (store: Store) => Store
 ): Effect.Effect<Layer.Layer<Election, JoinFailure>> => {
-  const { name, peers, self, stateFile, store = "" } = options
+  const { name, peers, plaintext, secret, self, stateFile, store = "" } = options
   const { lease = isKubernetes(store) ? kubernetesLease : undefined } = options
   if (peers !== undefined && self !== undefined && stateFile !== undefined) {
     return Effect.map(
       Effect.promise(() => import("./electionAmong.ts")),
-      ({ electionAmong }) => electionAmong({ peers, self, stateFile, cluster: name, lease })
+      ({ electionAmong }) => electionAmong({ peers, self, stateFile, cluster: name, lease, plaintext, secret })
     )
   }
   const election = LeaseElection.layer({

@@ -1,7 +1,7 @@
 /** The options that name the place where processes meet: a store that all of them reach, or the processes themselves. */
 import { NodeId } from "@coterie/membership"
 import { Time, wrongOption } from "@coterie/membership/internal/options"
-import { Duration, Effect, Predicate, Schema } from "effect"
+import { Duration, Predicate, Schema } from "effect"
 
 import { isPgPool } from "../stores/postgres/postgresPool.ts"
 import { type Store, storeName } from "./openStore.ts"
@@ -34,8 +34,7 @@ export const placeOptions = {
   store: Schema.optionalKey(StoreOption),
   /**
    * Instead of `store`: three or more processes that elect a leader among themselves, as in `{ a:
-   * "http://10.0.0.1:7070", b: ..., c: ... }`. Give each process the same list. They use plain HTTP, so the network
-   * must be trusted.
+   * "http://10.0.0.1:7070", b: ..., c: ... }`. Give each process the same list.
    */
   peers: Schema.optionalKey(Schema.Record(NodeId, PeerUrl)),
   /**
@@ -43,8 +42,24 @@ export const placeOptions = {
    * process id.
    */
   self: Schema.optionalKey(NodeId),
-  /** Required with `peers`: the file in which this process keeps its votes. If the file is lost, two processes can lead. */
+  /** Required with `peers`: the file in which this process keeps its votes. */
   stateFile: Schema.optionalKey(Schema.NonEmptyString),
+  /**
+   * Required with `peers`, and for shards with `kubernetes:`. A random text of 16 characters or more that encrypts and
+   * authenticates all traffic. It must be the same in every process.
+   */
+  secret: Schema.optionalKey(
+    Schema.String.check(
+      Schema.makeFilter(
+        (text) => text.length >= 16 || "expected 16 characters or more, as from openssl rand -base64 32"
+      )
+    )
+  ),
+  /**
+   * Trusts anyone who can reach this process. With `peers`, set it instead of `secret`, or beside it while a deploy
+   * adds the secret. Shards with a store stay unencrypted only while all of their processes set it.
+   */
+  plaintext: Schema.optionalKey(Schema.Boolean),
   /**
    * How long the others wait for an unreachable leader, 500 ms to 1 day. Default 10 s, 15 s with `kubernetes:`, and 4 s
    * with `peers`.
@@ -53,7 +68,7 @@ export const placeOptions = {
 }
 
 /** A place as it is once the schema has checked each option. */
-type Place = Schema.Struct<typeof placeOptions>["Type"]
+export type Place = Schema.Struct<typeof placeOptions>["Type"]
 
 /** What is wrong with the options together, if anything. */
 export const placeProblem = (options: Place) => {
@@ -67,21 +82,24 @@ export const placeProblem = (options: Place) => {
   if (lease !== undefined && !Duration.between(lease, leaseRange)) {
     return wrongOption(options, "lease", "must be 500 ms to 1 day")
   }
-  if (peers === undefined) return undefined
+  if (peers === undefined) return misplaced(options, ["stateFile"], "peers; a store keeps the state itself")
   if (self === undefined || !Object.hasOwn(peers, self)) {
     return wrongOption(options, "self", `must be one of the peers, ${Object.keys(peers).join(", ")}`)
   }
   if (stateFile === undefined) return { path: ["stateFile"], issue: "stateFile is needed with peers" }
-  return Object.keys(peers).length < 3
-    ? "peers must be three or more: of two, neither leads without the other; a store serves two"
-    : undefined
+  if (Object.keys(peers).length < 3)
+    return "peers must be three or more: of two, neither leads without the other; a store serves two"
+  return options.secret !== undefined || options.plaintext === true
+    ? undefined
+    : {
+        path: ["secret"],
+        issue:
+          "secret is needed with peers: give every process the same output of openssl rand -base64 32, or set plaintext: true to trust anyone who can reach the port"
+      }
 }
 
-/** Warns of a `stateFile` beside a store. A refusal would break programs that have always passed it. */
-export const warnOfStateFile = (
-  of: string,
-  { stateFile, store }: { readonly stateFile?: string | undefined; readonly store?: Store | undefined }
-): Effect.Effect<void> =>
-  store === undefined || stateFile === undefined
-    ? Effect.void
-    : Effect.logWarning(`${of}: ignores stateFile, which is for peers; a store keeps the state itself`)
+/** The problem of the first of these options that is set, although it is only for `purpose`. */
+export const misplaced = (options: object, names: ReadonlyArray<string>, purpose: string) => {
+  const name = names.find((one) => one in options)
+  return name === undefined ? undefined : { path: [name], issue: `${name} is for ${purpose}` }
+}

@@ -7,13 +7,31 @@
 import { platform, uptime } from "node:os"
 
 import { monotonicMillisOf } from "@coterie/membership"
-import { Clock, Context, Effect, Layer } from "effect"
+import { Clock, Context, Effect } from "effect"
 
-/** The total time that the machine has been suspended since some fixed moment, in ms. It never decreases. Default 0. */
+/**
+ * The total time that the machine has been suspended since some fixed moment, in ms. It never decreases. On Linux, the
+ * default derives it from the uptime. Elsewhere it is 0: either the monotonic clock already includes that time, or the
+ * uptime follows the wall clock, which may jump.
+ */
 export const SuspendClock: Context.Reference<{ readonly suspendedMillis: () => number }> = Context.Reference(
   "@coterie/election/SuspendClock",
-  { defaultValue: () => ({ suspendedMillis: () => 0 }) }
+  {
+    defaultValue: () =>
+      platform() === "linux"
+        ? makeSuspendClock({
+            uptimeMillis: () => uptime() * 1000,
+            wallMillis: () => systemClock.currentTimeMillisUnsafe(),
+            monotonicMillis: () => Number(hrtime.bigint()) / 1e6
+          })
+        : { suspendedMillis: () => 0 }
+  }
 )
+
+/** Taken early, because the fake timers of a test replace it, but leave the uptime running. */
+const { hrtime } = process
+
+const systemClock = Clock.Clock.defaultValue()
 
 /** Makes a plain function that returns the time of leases in ms. It keeps the clocks that it was made with. */
 export const leaseTimeReader: Effect.Effect<() => number> = Effect.gen(function* () {
@@ -67,20 +85,3 @@ export const makeSuspendClock = (clocks: {
     }
   }
 }
-
-const systemClock = Clock.Clock.defaultValue()
-
-/**
- * Derives the suspended time from the operating system's uptime. It does so only on Linux: elsewhere, either the
- * monotonic clock already includes that time, or the uptime follows the wall clock, which may jump.
- */
-export const layerSuspendClock: Layer.Layer<never> =
-  platform() === "linux"
-    ? Layer.sync(SuspendClock, () =>
-        makeSuspendClock({
-          uptimeMillis: () => uptime() * 1000,
-          wallMillis: () => systemClock.currentTimeMillisUnsafe(),
-          monotonicMillis: () => Number(process.hrtime.bigint()) / 1e6
-        })
-      )
-    : Layer.empty

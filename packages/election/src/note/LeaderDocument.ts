@@ -11,7 +11,7 @@ import { Effect, Equal, Predicate, Schema, SchemaParser, SchemaTransformation, S
 
 import { Election } from "../Election.ts"
 import { askLeader, NoLeader } from "../leadership/askLeader.ts"
-import { keepUnknownFields } from "./keepUnknownFields.ts"
+import { keepUnknownFields, lostField } from "./keepUnknownFields.ts"
 import { LeaderNote, type OpenNote } from "./LeaderNote.ts"
 
 /** Holds this node's copy of a document that only the leader writes. */
@@ -162,8 +162,12 @@ const make = Effect.fnUntraced(function* <A>({ initial, name, schema }: LeaderDo
     const changed = yield* toJson(change(decoded))
     const merged = keepUnknownFields(Schema.toEncoded(codec).ast, { stored, known, changed })
     const isFaithful = Equal.equals(merged, changed) || (yield* readAlike(merged, changed))
-    if (!isFaithful) yield* Effect.logWarning(`an update of the document ${name} cannot keep its unknown fields`)
     const json = isFaithful ? merged : changed
+    const lost = lostField(codec, stored, json)
+    if (lost !== undefined) {
+      const detail = `the update would lose the field ${JSON.stringify(lost)}, which this node's schema does not know; run it on a node whose schema has that field`
+      return yield* new DocumentInvalid({ document: name, detail })
+    }
     const bytes = Buffer.byteLength(JSON.stringify(json))
     if (bytes > bytesMax) return yield* new DocumentTooLarge({ document: name, bytes, bytesMax })
     // Decoded from the text, so that this node holds the same value as the others.

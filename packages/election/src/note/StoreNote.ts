@@ -1,5 +1,5 @@
 /** `LeaderNote` stored with the lease of a `LeaseElection`. It is as durable as that store. */
-import { checkLayerOptions } from "@coterie/membership/internal/options"
+import { checkOptions } from "@coterie/membership/internal/options"
 import { Effect, Layer, Schema } from "effect"
 
 import { LeaderLease, type LeadershipLost } from "../leadership/LeaderLease.ts"
@@ -17,7 +17,7 @@ export const StoreNote = {
   layer: (options: { readonly name?: string } = {}): Layer.Layer<LeaderNote, never, LeaseStore> =>
     Layer.effect(
       LeaderNote,
-      Effect.flatMap(checkLayerOptions("StoreNote", Options, options), ({ name = "leader" }) => make(name))
+      Effect.flatMap(checkOptions("StoreNote", Options, options), ({ name = "leader" }) => make(name))
     )
 }
 

@@ -6,7 +6,7 @@
  */
 import { Heartbeats, type NodeId, PeerCall, PeerCalls } from "@coterie/membership"
 import { logSeldom } from "@coterie/membership/internal/logSeldom"
-import { checkLayerOptions } from "@coterie/membership/internal/options"
+import { checkOptions } from "@coterie/membership/internal/options"
 import { Deferred, Duration, Effect, Layer, Option, Schema } from "effect"
 
 import { LeaderLease, type LeadershipLost } from "../leadership/LeaderLease.ts"
@@ -26,7 +26,7 @@ export const VotersNote = {
     readonly file: string
     readonly name?: string | undefined
   }): Layer.Layer<LeaderNote, NoteFileFailed, Heartbeats | PeerCalls> =>
-    Layer.effect(LeaderNote, Effect.flatMap(checkLayerOptions("VotersNote", Options, options), make))
+    Layer.effect(LeaderNote, Effect.flatMap(checkOptions("VotersNote", Options, options), make))
 }
 
 const Options = Schema.Struct({ file: Schema.String, name: Schema.optionalKey(Schema.String) })

@@ -4,8 +4,9 @@
  */
 import { Duration, Effect, Ref } from "effect"
 
-import { TimedOut } from "../ConsensusGroups.ts"
+import { TimedOut, Unavailable } from "../ConsensusGroups.ts"
 import { LeaseStoreError } from "./LeaseStore.ts"
+import { withTlsRemedy } from "./tlsParameters.ts"
 
 type Reason = LeaseStoreError["reason"]
 
@@ -26,8 +27,14 @@ export const makeStoreCall =
         orElse: (): Effect.Effect<never, Reason> =>
           Effect.fail(new TimedOut({ afterMillis: Duration.toMillis(timeout) }))
       }),
-      Effect.mapError((reason) => new LeaseStoreError({ store, operation, reason }))
+      Effect.mapError((reason) => new LeaseStoreError({ store, operation, reason: withRemedy(store, reason) }))
     )
+
+/** These stores have the same parameters for TLS. */
+const withRemedy = (store: string, reason: Reason): Reason =>
+  reason._tag === "Unavailable" && ["etcd", "redis", "rqlite"].includes(store)
+    ? new Unavailable({ detail: withTlsRemedy(reason.detail) })
+    : reason
 
 /** The effect until it has succeeded, and nothing from then on. */
 export const onceDone = <A, E>(effect: Effect.Effect<A, E>): Effect.Effect<Effect.Effect<void, E>> =>

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
-import { layerSuspendClock, SuspendClock } from "../../src/index.ts"
+import { SuspendClock } from "../../src/index.ts"
 import { makeSuspendClock } from "../../src/leadership/SuspendClock.ts"
 
 /** Two clocks that a test moves. */
@@ -76,14 +76,10 @@ describe("SuspendClock", () => {
     assert.strictEqual(suspendedMillis(), counted)
   })
 
-  it.effect("is 0 unless a layer counts", () =>
-    Effect.map(SuspendClock, ({ suspendedMillis }) => assert.strictEqual(suspendedMillis(), 0))
-  )
-
   it.live("does not find sleep in a machine that runs", () =>
     Effect.gen(function* () {
       const { suspendedMillis } = yield* SuspendClock
       for (let look = 0; look < 2000; look++) assert.strictEqual(suspendedMillis(), 0)
-    }).pipe(Effect.provide(layerSuspendClock))
+    })
   )
 })

@@ -142,7 +142,7 @@ describe("a LeaderDocument whose schema changes", () => {
     }
   })
 
-  test("keeps nested fields, except those of what the update removes or replaces", function* () {
+  test("keeps nested fields, and refuses an update that would remove or replace them", function* () {
     const cluster = yield* start((self) => (self === "d" ? New : Old))
     const byName = { kept: entry(1), removed: entry(2) }
     const first = { size: 0, note: "x", byName, list: [1, 2, 3].map(entry), mode: { kind: "fast", ...entry(1) } }
@@ -161,19 +161,19 @@ describe("a LeaderDocument whose schema changes", () => {
     assert.deepStrictEqual(
       yield* afterOld(({ list }) => ({
         size: 0,
-        byName: { kept: { size: 9 } },
-        list: [list[2], { ...list[1], size: 9 }, list[0]],
+        byName: { kept: { size: 9 }, removed: { size: 2 } },
+        list: [list[2], { size: 9 }, list[1], list[0]],
         mode: { kind: "fast", size: 9 }
       })),
       {
         size: 0,
-        byName: { kept: { size: 9, added: 1 } },
-        list: [entry(3), { size: 9 }, entry(1)],
+        byName: { kept: { size: 9, added: 1 }, removed: entry(2) },
+        list: [entry(3), { size: 9 }, entry(2), entry(1)],
         mode: { kind: "fast", size: 9, added: 1 }
       }
     )
-    const safe = { size: 0, mode: { kind: "safe", size: 9 } }
-    assert.deepStrictEqual(yield* afterOld(() => safe), safe)
+    const refused = yield* Effect.flip(afterOld((value) => ({ ...value, mode: { kind: "safe", size: 9 } })))
+    assert.strictEqual(refused._tag, "DocumentInvalid")
   })
 
   test("lets a schema that declares a dropped field remove it", function* () {

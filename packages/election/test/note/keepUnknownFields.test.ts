@@ -22,8 +22,12 @@ const deploy = (schemaWith, first, change) =>
   Effect.gen(function* () {
     const more = { added: Schema.optionalKey(Schema.String) }
     yield* update(schemaWith, more, () => ({ value: first, added: "top" }))
-    const onOld = yield* update(schemaWith, {}, ({ value }) => ({ value: change(value) }))
-    return { onOld, onNew: yield* update(schemaWith, more, (same) => same) }
+    const updated = yield* Effect.result(update(schemaWith, {}, ({ value }) => ({ value: change(value) })))
+    return {
+      onOld: updated.success,
+      refusal: updated.failure?.message,
+      onNew: yield* update(schemaWith, more, (same) => same)
+    }
   }).pipe(Effect.provide([LeaderNote.layerMemory, Logger.layer([])]))
 
 const decoding = (decode) => (schema) =>
@@ -62,7 +66,7 @@ const wrappers = [
   [(inner) => Schema.Struct({ inner }), (inner) => ({ inner }), ({ inner }) => inner]
 ]
 const itemWith = (more, id = Schema.String) => Schema.Struct({ id, size: Schema.Int, ...more })
-const withoutEve = (items) => items.filter(({ id }) => id !== "eve")
+const withBob = (items) => [{ id: "bob", size: 0 }, ...items]
 const rewrittenIfOld = (more) =>
   "added" in more ? Schema.Array(itemWith(more)) : decoding(byId)(Schema.Array(itemWith(more, Lower)))
 
@@ -76,21 +80,28 @@ const plans = fc.uniqueArray(
 
 describe("an old node's update of a LeaderDocument", () => {
   for (const [name, [collectionOf, make, list]] of Object.entries(collections))
-    it.effect(`stores its result, and keeps unknown fields (${name})`, () =>
+    it.effect(`stores its result with the unknown fields, or fails and stores nothing (${name})`, () =>
       Effect.gen(function* () {
         for (const [plan, [wrapperOf, wrap, unwrap]] of fc.sample(fc.tuple(plans, fc.constantFrom(...wrappers)), 12)) {
           const schemaWith = (more) => wrapperOf(collectionOf(itemWith(more)))
           const without = (skipped) => plan.filter(({ action }) => action !== skipped)
           const first = wrap(make(without("add").map(({ id }) => ({ id, size: 0, added: id }))))
           const items = without("remove").map(({ action, id }) => ({ id, size: action === "keep" ? 0 : 1 }))
-          const { onNew, onOld } = yield* deploy(schemaWith, first, () => wrap(make(items)))
+          const { onNew, onOld, refusal } = yield* deploy(schemaWith, first, () => wrap(make(items)))
+          const where = JSON.stringify(plan)
+          const keeping = { record: ["keep", "change"], rest: ["keep", "change"], lowerCaseKeys: [] }[name] ?? ["keep"]
+          if (without("add").some(({ action }) => !keeping.includes(action))) {
+            assert.match(refusal, /would lose the field "value\..*added"/, where)
+            assert.sameDeepMembers(
+              list(unwrap(onNew.value)),
+              without("add").map(({ id }) => ({ id, size: 0, added: id }))
+            )
+            continue
+          }
 
           const codec = Schema.toCodecJson(schemaWith({}))
           const plain = yield* Effect.flatMap(Schema.encodeEffect(codec)(wrap(make(items))), Schema.decodeEffect(codec))
-          const where = JSON.stringify(plan)
           assert.deepStrictEqual(list(unwrap(onOld.value)), list(unwrap(plain)), where)
-
-          const keeping = { record: ["keep", "change"], rest: ["keep", "change"], lowerCaseKeys: [] }[name] ?? ["keep"]
           assert.strictEqual(onNew.added, "top", where)
           assert.sameDeepMembers(
             list(unwrap(onNew.value)).map(({ added, id }) => [id, added]),
@@ -105,15 +116,28 @@ describe("an old node's update of a LeaderDocument", () => {
 
   it.effect("keeps the unknown fields of an element that decoding changes", () =>
     Effect.gen(function* () {
-      const { onNew } = yield* deploy((more) => Schema.Array(itemWith(more, Lower)), [eve, ann], withoutEve)
-      assert.deepStrictEqual(onNew.value, [{ ...ann, id: "ann" }])
+      const { onNew } = yield* deploy((more) => Schema.Array(itemWith(more, Lower)), [eve, ann], withBob)
+      assert.deepStrictEqual(
+        onNew.value,
+        withBob([
+          { ...eve, id: "eve" },
+          { ...ann, id: "ann" }
+        ])
+      )
     })
   )
 
-  it.effect("drops unknown fields rather than store another result", () =>
+  const tagged = (more) => Schema.Union([Schema.TaggedStruct("On", more), Schema.TaggedStruct("Off", {})])
+
+  it.effect.each([
+    ["a string", (more) => Schema.fromJsonString(itemWith(more)), eve, (item) => ({ ...item, size: 1 })],
+    ["another member of a union", tagged, { _tag: "On", added: "x" }, () => ({ _tag: "Off" })],
+    ["a schema that reorders and rewrites", rewrittenIfOld, [eve, ann], (items) => items.slice(0, 1)]
+  ])("fails rather than lose a field to %s", ([_, schemaWith, first, change]) =>
     Effect.gen(function* () {
-      const { onNew } = yield* deploy(rewrittenIfOld, [eve, ann], withoutEve)
-      assert.deepStrictEqual(onNew, { value: [{ id: "ann", size: 0 }] })
+      const { onNew, refusal } = yield* deploy(schemaWith, first, change)
+      assert.include(refusal, "added")
+      assert.deepStrictEqual(onNew, { value: first, added: "top" })
     })
   )
 })

@@ -66,7 +66,7 @@ describe.skipIf(!requireEngine("postgres", "an application's PostgreSQL").availa
     )
 
     it.live(
-      "keeps leases in the schema that a URL or a pool names, unless an earlier release keeps them in public",
+      "keeps leases in the schema that a URL or a pool names, and refuses a second table beside the one in public",
       () =>
         Effect.gen(function* () {
           const server = yield* startPostgres()
@@ -86,10 +86,9 @@ describe.skipIf(!requireEngine("postgres", "an application's PostgreSQL").availa
             )
           assert.strictEqual(yield* epochIn("My app"), last)
 
-          // Earlier releases ignore the parameter, and use `public` even if the search path lacks it.
           const withoutPublic = `${server.url}?options=-c%20search_path%3Dlater`
           yield* tokenAt(withoutPublic)
-          assert.strictEqual(yield* tokenAt(`${withoutPublic}&schema=later`), yield* epochIn("public"))
+          assert.include((yield* refusal(`${withoutPublic}&schema=later`)).message, "Set schema to public")
         })
     )
   }
@@ -113,7 +112,8 @@ describe.skipIf(!requireEngine("rqlite", "the URL of rqlite").available)("the UR
       // The node that answers has its credentials from another.
       assert.isNumber(yield* tokenAt(`rqlite:${url},${withLogin(url)}${tls}`))
       assert.strictEqual((yield* refusal(`rqlite:${withLogin(url, "app:wrong")}${tls}`)).reason._tag, "Unauthorized")
-      assert.strictEqual((yield* refusal(`rqlite:${withLogin(url)}${ca}`)).reason._tag, "Unavailable")
+      assert.include((yield* refusal(`rqlite:${withLogin(url)}${ca}`)).message, "certFile=FILE")
+      assert.include((yield* refusal(`rqlite:${withLogin(url)}`)).message, "caFile=FILE")
     })
   )
 })
@@ -126,7 +126,9 @@ describe.skipIf(!requireEngine("etcd", "the URL of etcd").available)("the URL of
       const [url] = urlsOf(nodes)
       const store = `etcd:${url}?caFile=${files.certificate}`
       assert.isNumber(yield* tokenAt(`${store}&certFile=${files.certificate}&keyFile=${files.key}`))
-      assert.strictEqual((yield* refusal(store)).reason._tag, "Unavailable")
+      assert.include((yield* refusal(store)).message, "certFile=FILE")
+      assert.match((yield* refusal(`etcd:${url}`)).message, /caFile=FILE.*verify=false/)
+      assert.isNumber(yield* tokenAt(`etcd:${url}?verify=false&certFile=${files.certificate}&keyFile=${files.key}`))
     })
   )
 

@@ -2,14 +2,11 @@
 import {
   checkOptions,
   duration,
-  OptionInvalid,
   type OptionsInput,
   timeProblem,
   wrongOption
 } from "@coterie/membership/internal/options"
 import { Duration, Effect, Schema } from "effect"
-
-import { unknownOption } from "./checkRead.ts"
 
 const isOrigin = (text: string): boolean =>
   /^https?:\/\/[^,]+$/.test(text) && URL.canParse(text) && new URL(text).href === `${new URL(text).origin}/`
@@ -81,9 +78,5 @@ export const ReadsOptions = Schema.Struct({
 export type ReadsOptionsInput = OptionsInput<typeof ReadsOptions>
 
 /** The options with every default filled in. A wrong or unknown option is a defect (`OptionInvalid`). */
-export const checkReadsOptions = (input: ReadsOptionsInput): Effect.Effect<typeof ReadsOptions.Type> => {
-  const detail = unknownOption(input, Object.keys(ReadsOptions.fields))
-  return detail === undefined
-    ? checkOptions("reads", ReadsOptions, input)
-    : Effect.die(new OptionInvalid({ of: "reads", option: "", detail }))
-}
+export const checkReadsOptions = (input: ReadsOptionsInput): Effect.Effect<typeof ReadsOptions.Type> =>
+  checkOptions("reads", ReadsOptions, input)

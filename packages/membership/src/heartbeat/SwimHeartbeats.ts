@@ -12,7 +12,6 @@ import { votersMax } from "../members/core/clusterLimits.ts"
 import { Membership, NodeId } from "../Membership.ts"
 import { keepRunning } from "../platform/keepRunning.ts"
 import { checked } from "../platform/options.ts"
-import { warnOfUnknownIn } from "../platform/unknownOptions.ts"
 import { Swim } from "../swim/Swim.ts"
 import { heartbeatLoop } from "./heartbeatMetrics.ts"
 import { beatTiming, listedTwice, timingProblem } from "./HeartbeatOptions.ts"
@@ -54,7 +53,6 @@ export class SwimHeartbeatsInvalid extends Schema.TaggedError<SwimHeartbeatsInva
 }
 
 const build = Effect.fnUntraced(function* (input: SwimHeartbeatsOptionsInput) {
-  yield* warnOfUnknownIn("SwimHeartbeats", SwimHeartbeatsOptions.ast, input)
   const { deadAfter, interval, voters } = yield* checked(SwimHeartbeatsOptions, SwimHeartbeatsInvalid, input)
   const membership = yield* Membership
   const { changes, self } = membership

@@ -69,17 +69,6 @@ const Options = Schema.Struct({
   logger: Schema.optionalKey(Schema.Unknown)
 })
 
-const refuseUnknown = (options: object): void => {
-  const known = Object.keys(Options.fields)
-  const option = Object.keys(options).find((name) => !known.includes(name))
-  if (option === undefined) return
-  throw new OptionInvalid({
-    of,
-    option,
-    detail: `there is no option ${option}; there are ${known.join(", ")}`
-  })
-}
-
 /** A key that was read from a file ends with a newline. */
 const redactKey = (key: string) => Redacted.make(key.trim())
 
@@ -110,7 +99,6 @@ export const readOptions = async (options: JoinClusterOptions) => {
   const { advertise, host, keys, labels, logger, port, ...swim } = await Effect.runPromise(
     checkOptions(of, Options, options)
   )
-  refuseUnknown(options)
   checkLogger(of, logger)
   const seeds = await Effect.runPromise(Effect.provide(usableSeeds(swim.seeds ?? []), layerLogger(options.logger)))
   const layer = Layer.provideMerge(

@@ -6,10 +6,9 @@ import { Duration, Effect, Option, Predicate, Schema, SchemaAST, SchemaGetter, S
 
 import { problemOf, wrongOption } from "./optionProblem.ts"
 import { readTime, type TimeInput } from "./readTime.ts"
-import { warnOfUnknownIn } from "./unknownOptions.ts"
+import { unknownAmong, unknownIn } from "./unknownOptions.ts"
 
 export { wrongOption } from "./optionProblem.ts"
-export { warnOfUnknown } from "./unknownOptions.ts"
 export { readTime, type TimeInput } from "./readTime.ts"
 
 /** Gives an option a default: it may be left out in code and where options are decoded. */
@@ -119,38 +118,37 @@ const withoutUnset = (ast: SchemaAST.AST, input: unknown): unknown => {
   return options
 }
 
+const decode = <S extends Schema.Top>(schema: S, input: unknown, others: ReadonlyArray<string>) => {
+  const unknown = unknownIn(schema.ast, input, others)
+  return unknown === undefined
+    ? Effect.mapError(schema.makeEffect(withoutUnset(schema.ast, input)), (issue) => problemOf(issue, input))
+    : Effect.fail(unknown)
+}
+
 /**
- * The options with defaults filled in; dies with `OptionInvalid` when one breaks a rule of the schema. `undefined`
- * means unset.
+ * The options with defaults filled in; dies with `OptionInvalid` when one is unknown, or breaks a rule of the schema.
+ * `undefined` means unset. `others` are the options that the schema does not describe.
  */
 export const checkOptions = <S extends Schema.Top>(
-  of: string,
-  schema: S,
-  input: S["~type.make.in"] | OptionsInput<S>
-): Effect.Effect<S["Type"]> =>
-  schema
-    .makeEffect(withoutUnset(schema.ast, input))
-    .pipe(Effect.catch((issue) => Effect.die(new OptionInvalid({ of, ...problemOf(issue, input) }))))
-
-/** `checkOptions`, after a warning about unknown options. `others` are the options that the schema does not describe. */
-export const checkLayerOptions = <S extends Schema.Top>(
   of: string,
   schema: S,
   input: S["~type.make.in"] | OptionsInput<S>,
   others: ReadonlyArray<string> = []
 ): Effect.Effect<S["Type"]> =>
-  Effect.andThen(warnOfUnknownIn(of, schema.ast, input, others), checkOptions(of, schema, input))
+  Effect.catch(decode(schema, input, others), (problem) => Effect.die(new OptionInvalid({ of, ...problem })))
 
 /** Checks options for a layer that has its own error. Fails with a `Refusal` whose `detail` says what is wrong. */
 export const checked = <S extends Schema.Top, E>(
   schema: S,
   Refusal: new (reason: { readonly detail: string }) => E,
   input: S["~type.make.in"]
-): Effect.Effect<S["Type"], E> =>
-  Effect.mapError(
-    schema.makeEffect(withoutUnset(schema.ast, input)),
-    (issue) => new Refusal({ detail: problemOf(issue, input).detail })
-  )
+): Effect.Effect<S["Type"], E> => Effect.mapError(decode(schema, input, []), ({ detail }) => new Refusal({ detail }))
+
+/** Dies with `OptionInvalid` if an option is not among `known`. It is for options that have no schema. */
+export const refuseUnknown = (of: string, known: ReadonlyArray<string>, input: unknown): Effect.Effect<void> => {
+  const problem = unknownAmong(known, input)
+  return problem === undefined ? Effect.void : Effect.die(new OptionInvalid({ of, ...problem }))
+}
 
 /** Dies with `OptionInvalid` unless the port is unset, a whole number, or its digits. The system judges the range. */
 export const checkPort = (of: string, port: number | string | undefined): Effect.Effect<void> =>

@@ -7,7 +7,7 @@ import { Context, Effect, Layer, Schema } from "effect"
 
 import { messageBytesMax } from "../heartbeat/HeartbeatMessage.ts"
 import { HeartbeatTransport } from "../heartbeat/HeartbeatTransport.ts"
-import { checkLayerOptions, checkPort, warnOfUnknown } from "../platform/options.ts"
+import { checkOptions, checkPort, refuseUnknown } from "../platform/options.ts"
 import { defaultPath, type HttpClientOptions, makeHttpSend } from "./httpClient.ts"
 import { handleThrough, HttpInbox } from "./HttpInbox.ts"
 import { HttpListener, type HttpListenerOptions, listen, type ListenFailed } from "./HttpListener.ts"
@@ -44,7 +44,7 @@ const build = Effect.fnUntraced(function* (options: HttpClientOptions) {
 export const HttpTransport = {
   /** Sends over HTTP. Your own server passes incoming heartbeats to `HttpInbox.handle`. */
   layer: (options: HttpClientOptions = {}): Layer.Layer<HeartbeatTransport | HttpInbox> =>
-    warnOfUnknown("HttpTransport", ["path", ...clientOptions], options).pipe(
+    refuseUnknown("HttpTransport", ["path", ...clientOptions], options).pipe(
       Effect.andThen(build(options)),
       Effect.map(({ context }) => context),
       Layer.effectContext
@@ -56,13 +56,8 @@ export const HttpTransport = {
   ): Layer.Layer<HeartbeatTransport | HttpInbox | HttpListener, ListenFailed> =>
     Layer.effectContext(
       Effect.gen(function* () {
-        yield* checkLayerOptions(
-          "HttpTransport",
-          Schema.Struct({ listen: Schema.ObjectKeyword }),
-          options,
-          clientOptions
-        )
-        yield* warnOfUnknown("HttpTransport.listen", ["host", "port", "path", "tls"], options.listen)
+        yield* checkOptions("HttpTransport", Schema.Struct({ listen: Schema.ObjectKeyword }), options, clientOptions)
+        yield* refuseUnknown("HttpTransport.listen", ["host", "port", "path", "tls"], options.listen)
         yield* checkPort("HttpTransport.listen", options.listen.port)
         const path = options.listen.path ?? defaultPath
         const { inbox, handle, transport, context } = yield* build({ ...options, path })

@@ -10,7 +10,7 @@ import { isIP, isIPv6, type Socket as TcpSocket } from "node:net"
 import { Clock, Effect, Layer, Metric, Schema } from "effect"
 
 import { formatHostPort, isWildcard } from "../platform/hostPort.ts"
-import { checkLayerOptions, checkPort } from "../platform/options.ts"
+import { checkOptions, checkPort } from "../platform/options.ts"
 import { SwimTransport, type SwimTransportHandler } from "../swim/SwimTransport.ts"
 import { parseIpAddress } from "./ipAddress.ts"
 import { resolveSeed } from "./seedNames.ts"
@@ -73,7 +73,7 @@ const Options = Schema.Struct({
 })
 
 const build = Effect.fnUntraced(function* ({ port = 7946, ...options }: UdpTransportOptions) {
-  yield* checkLayerOptions("UdpTransport", Options, options, ["port"])
+  yield* checkOptions("UdpTransport", Options, options, ["port"])
   yield* checkPort("UdpTransport", port)
   const host = withoutLocalhost(options.host ?? "localhost")
   const advertise = options.advertise === undefined ? undefined : withoutLocalhost(options.advertise)

@@ -31,6 +31,7 @@ const features: ReadonlyMap<string, string> = new Map(
 /** Settings that 2.0 has removed, in the spelling that `remedyFor` looks up. */
 const removed: ReadonlyMap<string, string> = new Map([
   ["api.allowremotedrain", "is now called api.allowRemoteChanges"],
+  ["shards", "was removed, because /health/ready now always waits for the shards of its process"],
   ["election.strategy=leased", "is now called voters"],
   ["election.strategy=lease", "is now called store"],
   [

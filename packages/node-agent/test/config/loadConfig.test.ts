@@ -171,8 +171,14 @@ const mistakes: Readonly<Record<string, readonly [string, ReadonlyArray<string>]
     ["$:1:1  peer.listen: is the same address as api.ops (127.0.0.1:7481)"]
   ],
   "an address that no peer can dial": [
-    "cluster: prod\npeer: { listen: 0.0.0.0:7481 }\nmembership: { peers: [{ id: n2, address: http://10.0.0.2:7481 }] }\n",
+    "cluster: prod\npeer: { listen: 0.0.0.0:7481 }\nmembership: { plaintext: true, peers: [{ id: n2, address: http://10.0.0.2:7481 }] }\n",
     ["$:1:1  node.advertise: is required: peers cannot dial peer.listen (0.0.0.0:7481)"]
+  ],
+  "heartbeats without keys beyond loopback": [
+    "cluster: prod\npeer: { listen: 10.0.0.1:7481 }\nmembership: { peers: [{ id: n2, address: http://10.0.0.2:7481 }] }\n",
+    [
+      "$:3:13  membership.keys_file: is required, because other machines can reach 10.0.0.1:7481: name a file with the output of `coterie keyring generate`, the same on every node; or set membership.plaintext: true to trust anyone who can reach the port"
+    ]
   ],
   "a listener that peers on other machines cannot reach": [
     "cluster: prod\nmembership: { peers: [{ id: n2, address: http://10.0.0.2:7481 }] }\n",

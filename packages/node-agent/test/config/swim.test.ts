@@ -69,10 +69,6 @@ const mistakes: Readonly<Record<string, readonly [string, ReadonlyArray<string>]
     "membership: { mode: heartbeat, seeds: ['127.0.0.1:7481'] }",
     ["$:2:39  membership.seeds: is only for mode: swim; the mode here is heartbeat"]
   ],
-  "plaintext for heartbeats without keys": [
-    "membership: { mode: heartbeat, plaintext: true }",
-    ["$:2:43  membership.plaintext: is used with keys only: heartbeats without keys are always unencrypted"]
-  ],
   "keys for heartbeats that are no keys": [
     "membership: { mode: heartbeat, keys: [abc] }",
     ["$:2:39  membership.keys.0: is not a key; `coterie keyring generate` prints one"]

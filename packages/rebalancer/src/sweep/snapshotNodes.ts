@@ -1,7 +1,7 @@
 /** Turns the membership's view into the nodes of a snapshot, so that a restart moves no shard. */
 import { Election } from "@coterie/election"
 import { Membership, monotonicMillis, type NodeId } from "@coterie/membership"
-import { checkLayerOptions, duration, type TimeInput } from "@coterie/membership/internal/options"
+import { checkOptions, duration, type TimeInput } from "@coterie/membership/internal/options"
 import { Duration, Effect, Schema, Stream } from "effect"
 
 import type { SnapshotNode } from "../planner/core/model/snapshot.ts"
@@ -24,7 +24,7 @@ const Options = Schema.Struct({ grace: duration("5 minutes") })
  * which it will reach a second later.
  */
 export const makeSnapshotNodes = Effect.fnUntraced(function* (options: SnapshotNodesOptions = {}) {
-  const graceMillis = Duration.toMillis((yield* checkLayerOptions("makeSnapshotNodes", Options, options)).grace)
+  const graceMillis = Duration.toMillis((yield* checkOptions("makeSnapshotNodes", Options, options)).grace)
   const membership = yield* Membership
   const election = yield* Election
   let absentSince = new Map<NodeId, number>()

@@ -40,7 +40,9 @@ export const hostsHere = () => {
       shards: 4,
       self,
       lease: "1 second",
-      ...(options.peers === undefined ? { store } : { stateFile: join(folder, `${name}-${self}`) }),
+      ...(options.peers === undefined
+        ? { store }
+        : { secret: "sixteen characters", stateFile: join(folder, `${name}-${self}`) }),
       signal: new AbortController().signal,
       logger: { debug: () => {}, info: () => {}, warn, error: warn },
       run: (number, { answer, signal, token }) => {

@@ -1,5 +1,6 @@
 /** Lets a planner plan until it rests, checks each plan, and compares the result with an exact solver's. */
 import type * as Rebalancer from "@coterie/rebalancer"
+import { Struct } from "effect"
 
 import { checkReasons } from "./checkReasons.ts"
 import { checkSteps, type Demand } from "./checkSteps.ts"
@@ -68,9 +69,9 @@ const planUntilRest = (
     return { cluster, moves: made.length, copied: copiedFor(start, copies) }
   }
   for (let round = 0; round < plansMax; round++) {
-    const plan = planShards(makeSnapshot(cluster), settings)
-    if (round === 0)
-      demand(plan.id === planShards(makeSnapshot(cluster), settings).id, "two plans for one input differ")
+    const input = { ...cluster, shards: cluster.shards.map((shard) => Struct.omit(shard, ["penalties"])) }
+    const plan = planShards(makeSnapshot(input), settings)
+    if (round === 0) demand(plan.id === planShards(makeSnapshot(input), settings).id, "two plans for one input differ")
     if (plan.moves.length + (plan.drops?.length ?? 0) === 0) {
       checkReasons(cluster, plan, demand)
       return outcome()

@@ -25,6 +25,8 @@ const cluster = electionAmong({
   cluster: "bench",
   lease: undefined,
   peers: Object.fromEntries(Object.entries(ports).map(([id, port]) => [id, `http://127.0.0.1:${port}`])),
+  plaintext: true,
+  secret: undefined,
   self,
   stateFile
 })

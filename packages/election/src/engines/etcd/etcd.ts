@@ -8,7 +8,7 @@
  * with the role `root` from 3.4.42, 3.5.28 and 3.6.0 on; before that, etcd lets anybody transfer leadership, even with
  * authentication on.
  */
-import { checkLayerOptions } from "@coterie/membership/internal/options"
+import { checkOptions } from "@coterie/membership/internal/options"
 import { Cache, Effect, Layer } from "effect"
 
 import { ConsensusGroups } from "../../ConsensusGroups.ts"
@@ -34,7 +34,7 @@ export const layerEtcd = (
 ): Layer.Layer<ConsensusGroups> =>
   Layer.effect(
     ConsensusGroups,
-    Effect.flatMap(checkLayerOptions("engine/etcd", EtcdOptions, options), (checked) => makeGroups(checked, hooks))
+    Effect.flatMap(checkOptions("engine/etcd", EtcdOptions, options), (checked) => makeGroups(checked, hooks))
   )
 
 const makeGroups = Effect.fnUntraced(function* (options: EtcdOptions, hooks: EngineHooks) {

@@ -5,7 +5,7 @@
  * Asks for status, the list of members, a member's command line, a hash and a transfer, and adds, promotes, removes and
  * defragments members. With authentication on, the user needs the role `root`.
  */
-import { checkLayerOptions } from "@coterie/membership/internal/options"
+import { checkOptions } from "@coterie/membership/internal/options"
 import { type Duration, Effect, Layer } from "effect"
 
 import { type ProtocolViolation, Unauthorized, Unavailable, Unsupported } from "../../ConsensusGroups.ts"
@@ -49,7 +49,7 @@ export const layerEtcdMembers = (
   Layer.effect(
     GroupMembers,
     Effect.gen(function* () {
-      const options = yield* checkLayerOptions("members/etcd", EtcdOptions, input)
+      const options = yield* checkOptions("members/etcd", EtcdOptions, input)
       const { responseBytesMax } = options
       const http = withGrpc(
         yield* makeEngineHttp({ ...hooks, engine: "etcd", responseBytesMax }),

@@ -8,7 +8,7 @@
  * `$JS.API.STREAM.NAMES`, `$JS.API.CONSUMER.NAMES.*` and `$SYS.REQ.USER.INFO`, which show the streams and consumers
  * that no server serves.
  */
-import { checkLayerOptions } from "@coterie/membership/internal/options"
+import { checkOptions } from "@coterie/membership/internal/options"
 import { Effect, Layer } from "effect"
 
 import { Unauthorized, Unavailable, UnknownGroup } from "../../ConsensusGroups.ts"
@@ -43,7 +43,7 @@ export const layerNatsMembers = (input: (typeof NatsOptions)["~type.make.in"]): 
   Layer.effect(
     GroupMembers,
     Effect.gen(function* () {
-      const options = yield* checkLayerOptions("members/nats", NatsOptions, input)
+      const options = yield* checkOptions("members/nats", NatsOptions, input)
       const link = { options, connections: yield* makeConnections(options) }
       const known = ["meta"]
       return membersOver({

@@ -7,7 +7,7 @@
  * positions and round trips of the servers need the system account. Servers that want TLS before they say anything
  * (`handshake_first`) are not supported.
  */
-import { checkLayerOptions } from "@coterie/membership/internal/options"
+import { checkOptions } from "@coterie/membership/internal/options"
 import { Effect, identity, Layer } from "effect"
 
 import { ConsensusGroups, type StepDownOptions, UnknownGroup } from "../../ConsensusGroups.ts"
@@ -40,7 +40,7 @@ export const layerNats = (
 ): Layer.Layer<ConsensusGroups> =>
   Layer.effect(
     ConsensusGroups,
-    Effect.flatMap(checkLayerOptions("engine/nats", NatsOptions, options), (checked) => makeGroups(checked, hooks))
+    Effect.flatMap(checkOptions("engine/nats", NatsOptions, options), (checked) => makeGroups(checked, hooks))
   )
 
 /** Names that an error lists at most. */

@@ -5,7 +5,7 @@
  * Asks `GET /status`, `/nodes` and `/debug/vars`, `POST /leader` and `DELETE /remove`. Users need the permissions
  * `status`, `leader-ops` and `remove`.
  */
-import { checkLayerOptions } from "@coterie/membership/internal/options"
+import { checkOptions } from "@coterie/membership/internal/options"
 import { Duration, Effect, Layer } from "effect"
 
 import { ProtocolViolation, Unauthorized, Unavailable } from "../../ConsensusGroups.ts"
@@ -43,7 +43,7 @@ export const layerRqliteMembers = (
   Layer.effect(
     GroupMembers,
     Effect.gen(function* () {
-      const options = yield* checkLayerOptions("members/rqlite", RqliteOptions, input)
+      const options = yield* checkOptions("members/rqlite", RqliteOptions, input)
       const { responseBytesMax } = options
       const http = yield* makeEngineHttp({ ...hooks, engine: "rqlite", responseBytesMax })
       const { find, list } = yield* makeGroupDirectory(options, hooks)

@@ -4,7 +4,7 @@
  * Asks `GET /status`, `/nodes`, `/readyz`, two routes under `/debug`, and `POST /leader`. Users need the permissions
  * `status`, `ready`, `leader-ops`. Only `confirmed` sends a query, `SELECT 1`, and needs the permission `query`.
  */
-import { checkLayerOptions } from "@coterie/membership/internal/options"
+import { checkOptions } from "@coterie/membership/internal/options"
 import { Effect, Layer } from "effect"
 
 import { ConsensusGroups } from "../../ConsensusGroups.ts"
@@ -30,7 +30,7 @@ export const layerRqlite = (
 ): Layer.Layer<ConsensusGroups> =>
   Layer.effect(
     ConsensusGroups,
-    Effect.flatMap(checkLayerOptions("engine/rqlite", RqliteOptions, options), (checked) => makeGroups(checked, hooks))
+    Effect.flatMap(checkOptions("engine/rqlite", RqliteOptions, options), (checked) => makeGroups(checked, hooks))
   )
 
 const makeGroups = Effect.fnUntraced(function* (options: RqliteOptions, hooks: EngineHooks) {

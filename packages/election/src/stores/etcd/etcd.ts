@@ -9,7 +9,7 @@
  * Epochs don't follow the clock here, because `leaseCompare` needs the revision. After a move from voters, whose terms
  * are far above any revision, a second key holds an offset that is added to the revisions.
  */
-import { checkLayerOptions, duration, timeProblem, withDefault } from "@coterie/membership/internal/options"
+import { checkOptions, duration, timeProblem, withDefault } from "@coterie/membership/internal/options"
 import { Effect, Layer, Schema } from "effect"
 
 import { EtcdAuth } from "../../engines/etcd/EtcdOptions.ts"
@@ -48,7 +48,7 @@ export const EtcdLeaseOptions = Schema.Struct({
 
 /** Keeps leases in etcd. An invalid option is a defect (`OptionInvalid`). The layer starts even if the cluster is down. */
 export const layerEtcd = (options: (typeof EtcdLeaseOptions)["~type.make.in"]): Layer.Layer<LeaseStore> =>
-  Layer.effect(LeaseStore, Effect.flatMap(checkLayerOptions("store/etcd", EtcdLeaseOptions, options), make))
+  Layer.effect(LeaseStore, Effect.flatMap(checkOptions("store/etcd", EtcdLeaseOptions, options), make))
 
 /**
  * Returns a condition for an etcd transaction, which is true while the lease is held with the epoch `token`. Put it

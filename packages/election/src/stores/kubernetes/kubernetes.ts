@@ -7,7 +7,7 @@
  * again.
  */
 import { monotonicMillis } from "@coterie/membership"
-import { checkLayerOptions, duration, timeProblem } from "@coterie/membership/internal/options"
+import { checkOptions, duration, timeProblem } from "@coterie/membership/internal/options"
 import { Clock, Effect, Layer, Schema } from "effect"
 
 import { ProtocolViolation } from "../../ConsensusGroups.ts"
@@ -61,7 +61,7 @@ export const KubernetesLeaseOptions = Schema.Struct({
 export const layerKubernetes = (
   options: (typeof KubernetesLeaseOptions)["~type.make.in"] = {}
 ): Layer.Layer<LeaseStore> =>
-  Layer.effect(LeaseStore, Effect.flatMap(checkLayerOptions("store/kubernetes", KubernetesLeaseOptions, options), make))
+  Layer.effect(LeaseStore, Effect.flatMap(checkOptions("store/kubernetes", KubernetesLeaseOptions, options), make))
 
 const make = Effect.fnUntraced(function* (options: typeof KubernetesLeaseOptions.Type) {
   const during = makeStoreCall("kubernetes", options.timeout)

@@ -5,7 +5,7 @@
  * synchronous replication prevents that. The store keeps no session state, so it works through poolers such as
  * PgBouncer, in any mode.
  */
-import { checkLayerOptions, duration, timeProblem } from "@coterie/membership/internal/options"
+import { checkOptions, duration, timeProblem } from "@coterie/membership/internal/options"
 import { Effect, Layer, Redacted, Schema } from "effect"
 
 import { EngineTls } from "../../engines/optionFields.ts"
@@ -48,7 +48,7 @@ export const PostgresLeaseOptions = Schema.Struct({
  * is a defect (`OptionInvalid`), and so is a URL that can never work. The layer starts even if the server is down.
  */
 export const layerPostgres = (options: (typeof PostgresLeaseOptions)["~type.make.in"]): Layer.Layer<LeaseStore> =>
-  Layer.effect(LeaseStore, Effect.flatMap(checkLayerOptions("store/postgres", PostgresLeaseOptions, options), make))
+  Layer.effect(LeaseStore, Effect.flatMap(checkOptions("store/postgres", PostgresLeaseOptions, options), make))
 
 /**
  * Returns a statement that finds a row only while the lease is held with the epoch `token`. Run it first in the

@@ -160,12 +160,37 @@ const failureOf = (
   const state = stateOf(cause)
   // An error of several connection attempts has a code and no message.
   const detail = hidePasswords(cause instanceof Error ? cause.message : String(cause), passwords) || state
-  if (!unknownAuthority.has(state)) return new PostgresFailed({ detail, state })
-  // Unlike psql, pg verifies the certificate with sslmode=require, which is what hosted databases put in their URLs.
-  const remedy = !Redacted.isRedacted(server)
-    ? "set ssl.ca of the pool to the certificate of the server's CA"
-    : tls === undefined
-      ? "add sslrootcert=FILE with the server's CA certificate to the URL, or set sslmode=no-verify to encrypt without verifying the server"
-      : "set tls.ca to the server's CA certificate, or tls.rejectUnauthorized to false to encrypt without verifying the server"
-  return new PostgresFailed({ detail: `${detail}; ${remedy}`, state })
+  const remedy = tlsRemedy(state, !Redacted.isRedacted(server) ? "pool" : tls === undefined ? "url" : "tls")
+  return new PostgresFailed({ detail: remedy === undefined ? detail : `${detail}; ${remedy}`, state })
+}
+
+/** The settings for TLS, by where they are given. */
+const tlsSettings = {
+  pool: {
+    ca: "set ssl.ca of the pool to the certificate of the server's CA",
+    client: "set ssl.cert and ssl.key of the pool",
+    unverified: "set ssl.rejectUnauthorized to false"
+  },
+  url: {
+    ca: "add sslrootcert=FILE with the server's CA certificate to the URL",
+    client: "add sslcert=FILE and sslkey=FILE to the URL",
+    unverified: "set sslmode=no-verify"
+  },
+  tls: {
+    ca: "set tls.ca to the server's CA certificate",
+    client: "set tls.cert and tls.key",
+    unverified: "set tls.rejectUnauthorized to false"
+  }
+}
+
+/** Unlike psql, pg verifies the certificate with sslmode=require, which is what hosted databases put in their URLs. */
+const tlsRemedy = (code: string, source: keyof typeof tlsSettings): string | undefined => {
+  const { ca, client, unverified } = tlsSettings[source]
+  const waiver = `or ${unverified} to encrypt without verifying the server`
+  if (unknownAuthority.has(code)) return `${ca}, ${waiver}`
+  if (code === "ERR_TLS_CERT_ALTNAME_INVALID") return `use a host name that the certificate lists, ${waiver}`
+  if (/^CERT_(HAS_EXPIRED|NOT_YET_VALID)$/.test(code)) return `renew the certificate or correct the clock, ${waiver}`
+  return /ALERT_.*(CERTIFICATE|UNKNOWN_CA)/.test(code)
+    ? `${client}, with a certificate that the server accepts`
+    : undefined
 }

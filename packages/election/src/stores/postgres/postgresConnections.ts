@@ -1,7 +1,7 @@
 /** The settings of our connections to PostgreSQL: those of a URL, or those of the application's pool. */
 import { checkServerIdentity } from "node:tls"
 
-import { Duration, Redacted } from "effect"
+import { Duration, Predicate, Redacted } from "effect"
 import type { ClientConfig, PoolConfig } from "pg"
 
 import type { EngineTls } from "../../engines/optionFields.ts"
@@ -36,7 +36,9 @@ export const connectionsTo = (pg: Pg, { server, timeout, tls }: PostgresTarget) 
     connectionTimeoutMillis: Math.max(Duration.toMillis(timeout), options.connectionTimeoutMillis ?? 0),
     Client: class extends Client {
       constructor() {
-        super(settingsOf(options))
+        const mustBind = /[?&]channel_binding=require(&|$)/.test(options.connectionString ?? "")
+        super({ ...settingsOf(options), ...(mustBind && { enableChannelBinding: true }) })
+        if (mustBind) requireChannelBinding(this)
         latest = [this, ...latest.slice(0, 3)]
       }
     }
@@ -45,6 +47,27 @@ export const connectionsTo = (pg: Pg, { server, timeout, tls }: PostgresTarget) 
   const passwords = (): ReadonlyArray<string> =>
     latest.flatMap(({ password }) => (typeof password === "string" ? password : []))
   return { config, passwords }
+}
+
+/** `pg` at most prefers channel binding. This ends a connection that authenticates in any other way, as libpq does. */
+const requireChannelBinding = (client: InstanceType<Pg["Client"]>): void => {
+  const { connection } = client
+  let isBound = false
+  const refuse = () =>
+    connection.stream.destroy(
+      new Error(
+        "the URL has channel_binding=require, which needs TLS, a password in SCRAM-SHA-256, and pg 8.14 or later"
+      )
+    )
+  connection
+    .on("authenticationCleartextPassword", refuse)
+    .on("authenticationMD5Password", refuse)
+    .on("authenticationSASLContinue", () => {
+      const session: unknown = Reflect.get(client, "saslSession")
+      if (!Predicate.hasProperty(session, "mechanism") || session.mechanism !== "SCRAM-SHA-256-PLUS") refuse()
+    })
+    .on("authenticationSASLFinal", () => (isBound = true))
+    .on("authenticationOk", () => isBound || refuse())
 }
 
 /** Read for each connection: applications rotate a password by changing the options of their pool. */

@@ -3,6 +3,7 @@ import { checkOptions } from "@coterie/membership/internal/options"
 import { Duration, Effect, Layer, Redacted, Schema } from "effect"
 
 import { LeaseStore } from "../LeaseStore.ts"
+import { ReadOnly } from "../readOnly.ts"
 import { makeSqlLeaseStore } from "../sqlLeaseStore.ts"
 import { loadPg, type Pg } from "./loadPg.ts"
 import { makePostgresClient } from "./postgresClient.ts"
@@ -10,6 +11,7 @@ import type { PostgresTarget } from "./postgresConnections.ts"
 import { makeTakeOver } from "./postgresGuards.ts"
 import { makeChange } from "./postgresLocks.ts"
 import type { PgPool } from "./postgresPool.ts"
+import { hidingSecret } from "./postgresSecret.ts"
 import { makePostgresTable } from "./postgresTable.ts"
 
 /** The name of a schema. PostgreSQL cuts a longer one short. */
@@ -27,7 +29,7 @@ export const makePostgresStore = Effect.fnUntraced(function* (
   })
   const client = yield* makePostgresClient(pg, target)
   const table = yield* makePostgresTable(client.run, schema)
-  return makeSqlLeaseStore({
+  const store = makeSqlLeaseStore({
     system: "postgres",
     timeout: target.timeout,
     table: table.name,
@@ -36,6 +38,7 @@ export const makePostgresStore = Effect.fnUntraced(function* (
     renew: makeChange(client.renew, table, target.timeout),
     takeOver: makeTakeOver(client, table)
   })
+  return (yield* ReadOnly) ? store : yield* hidingSecret(store, { client, table, timeout: target.timeout })
 })
 
 /** A pool's URL counts too, so that the application and the command line find the same table. */

@@ -33,7 +33,7 @@ export interface PostgresTable {
   readonly explain: <A>(statements: Effect.Effect<A, PostgresFailed>) => Effect.Effect<A, Reason>
 }
 
-/** The table in this schema; `undefined` leaves it where the search path finds one, else in `public`. */
+/** The table in this schema, by default `public`. */
 export const makePostgresTable = Effect.fnUntraced(function* (run: RunStatement, schema: string | undefined) {
   const known = yield* Ref.make<Place | undefined>(undefined)
   const isReadOnly = yield* ReadOnly
@@ -71,9 +71,9 @@ export const makePostgresTable = Effect.fnUntraced(function* (run: RunStatement,
 })
 
 /**
- * The table that the search path finds, or else the one in `public`, is the one that processes without a `schema` use.
- * Earlier releases also stored their leases there, whatever the URL said. A second table would have a second leader. It
- * counts only if this user has `privilege` on it.
+ * The table that the search path finds, or else the one in `public`, may be in use by other processes, whatever their
+ * `schema`. A second table would have a second leader, so that table is refused, except to a reader. It counts only if
+ * this user has `privilege` on it.
  */
 const choose = Effect.fnUntraced(function* (
   run: RunStatement,
@@ -85,16 +85,11 @@ const choose = Effect.fnUntraced(function* (
   const [{ at_home: isAtHome, on_path: onPath, role } = {}] = rows
   const isHome = typeof onPath !== "string" || (schema !== undefined && isAtHome === true)
   const found = isHome ? home : onPath
-  if (found !== home) {
-    yield* Effect.logWarning(
-      "leases stay in the table of an earlier release, which is not in the configured schema; users with another search_path may elect a second leader"
-    ).pipe(
-      Effect.annotateLogs({
-        table: tableIn(found),
-        keep: `set schema to ${found}, as with ?schema=${found} in the URL`,
-        move: `ALTER TABLE ${tableIn(found)} SET SCHEMA ${escapeIdentifier(home)}`
-      })
-    )
+  if (found !== home && privilege === "UPDATE") {
+    const move = `ALTER TABLE ${tableIn(found)} SET SCHEMA ${escapeIdentifier(home)}`
+    return yield* new ProtocolViolation({
+      detail: `${tableIn(found)} is outside the schema ${home}, so two users could elect two leaders. Set schema to ${found} in every process, as with ?schema=${found} in the URL, or run ${move}`
+    })
   }
   return {
     schema: found,

@@ -46,7 +46,8 @@ const textProblem = (url: string): string | undefined => {
   if (/[?&]sslrootcert=system(&|$)/.test(url) && /[?&]sslmode=(disable|no-verify)/.test(url))
     return "has sslrootcert=system, which verifies the server, and an sslmode that does not; remove one of them"
   const [, hosts = ""] = /\/\/(?:[^/?#]*@)?([^/?#]*)/.exec(url) ?? []
-  return hosts.includes(",") ? severalHosts : undefined
+  // pg would use only the last `host=`.
+  return hosts.includes(",") || /[?&]host=.*&host=/.test(url) ? severalHosts : undefined
 }
 
 /** A client that never connects parses the URL and reads its files, just as the pool's clients will. */

@@ -8,7 +8,7 @@
  */
 import { monotonicMillis } from "@coterie/membership"
 import { logSeldom } from "@coterie/membership/internal/logSeldom"
-import { checkLayerOptions, duration, timeProblem } from "@coterie/membership/internal/options"
+import { checkOptions, duration, timeProblem } from "@coterie/membership/internal/options"
 import { Duration, Effect, Layer, Redacted, Schema } from "effect"
 
 import { LeaseStore, type LeaseStoreError, type TakeOver } from "../LeaseStore.ts"
@@ -38,7 +38,7 @@ const RedisLeaseOptions = Schema.Struct({
  * layer starts even if the server is down.
  */
 export const layerRedis = (options: (typeof RedisLeaseOptions)["~type.make.in"]): Layer.Layer<LeaseStore> =>
-  Layer.effect(LeaseStore, Effect.flatMap(checkLayerOptions("store/redis", RedisLeaseOptions, options), make))
+  Layer.effect(LeaseStore, Effect.flatMap(checkOptions("store/redis", RedisLeaseOptions, options), make))
 
 const make = Effect.fnUntraced(function* (options: typeof RedisLeaseOptions.Type) {
   const { call, memoryOf } = yield* makeCalls(options)

@@ -1,5 +1,4 @@
 /** Finds the primary that has a key: the one server, the one that Sentinels name, or a node of a Cluster. */
-import { logSeldom } from "@coterie/membership/internal/logSeldom"
 import { Effect, Schema } from "effect"
 
 import { type Unauthorized, Unavailable } from "../../ConsensusGroups.ts"
@@ -38,7 +37,7 @@ export const makeFindPrimary = (place: RedisPlace, connect: Connect, { ask, askM
     const { address } = found
     const send = connect(address, login)
     const info = String(yield* send("INFO"))
-    yield* warnOfEviction(address, info)
+    yield* refuseEviction(address, info)
     if (sentinel !== undefined) return { ...found, witnesses: Effect.succeed(addresses) }
     if (info.includes("cluster_enabled:1")) {
       const primaries = yield* primariesAt(address)
@@ -68,12 +67,10 @@ const primariesIn = (slots: unknown, asked: string) => {
   })
 }
 
-/** The lease has no expiry, so the `volatile-*` policies spare it. */
-const warnOfEviction = (server: string, info: string): Effect.Effect<void> => {
+/** An evicted lease would let a new process lead at once. It has no expiry, so the `volatile-*` policies spare it. */
+const refuseEviction = (server: string, info: string): Effect.Effect<void, Unavailable> => {
   const [, policy] = /^maxmemory_policy:(allkeys-\w+)/m.exec(info) ?? []
   if (policy === undefined || /^maxmemory:0\s/m.test(info)) return Effect.void
-  return Effect.logWarning(
-    "the server may evict the lease when its memory is full; set maxmemory-policy to noeviction or a volatile-* policy",
-    { server, policy }
-  ).pipe(logSeldom(`redis evicts: ${server}`))
+  const detail = `${server}: ${policy} may evict the lease; set maxmemory-policy to noeviction or a volatile-* policy`
+  return Effect.fail(new Unavailable({ detail }))
 }

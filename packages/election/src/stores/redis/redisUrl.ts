@@ -92,6 +92,10 @@ const withPort = (address: string, portDefault: number): string => {
 }
 
 const readTls = (query: ReadonlyMap<string, string>): ConnectionOptions => {
-  const { servername, ...files } = readTlsParameters(query, wrong)
-  return { secureContext: createSecureContext(files), ...(servername === undefined ? {} : { servername }) }
+  const { rejectUnauthorized, servername, ...files } = readTlsParameters(query, wrong)
+  return {
+    secureContext: createSecureContext(files),
+    rejectUnauthorized,
+    ...(servername === undefined ? {} : { servername })
+  }
 }

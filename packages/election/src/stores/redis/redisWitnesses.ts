@@ -114,12 +114,13 @@ const askSentinel = Effect.fnUntraced(function* (
   )
   if (!Array.isArray(address)) return yield* new Unavailable({ detail: `${sentinel} knows no primary named ${name}` })
   if (state._tag === "Failure") {
-    if (!isRefusal(state.failure)) return yield* state.failure
-    const { detail } = state.failure
-    yield* Effect.logWarning(masterRefused, { detail }).pipe(logSeldom(`SENTINEL master: ${name}`))
-    return { address: address.join(":"), configEpoch: 0 }
+    const { failure } = state
+    return yield* isRefusal(failure) ? new Unavailable({ detail: `${failure.detail}; ${masterRefused}` }) : failure
   }
   const known = numberIn(state.success, "num-other-sentinels") + 1
+  // Sentinels remember one that was replaced. That alone must not stop a process which lists three.
+  if (listed < 3 && 2 * listed <= known)
+    return yield* new Unavailable({ detail: `${sentinel} knows ${known} Sentinels; ${leftOut}` })
   if (known > listed)
     yield* Effect.logWarning(leftOut, { name, listed, known }).pipe(logSeldom(`Sentinels left out: ${name}`))
   return { address: address.join(":"), configEpoch: numberIn(state.success, "config-epoch") }
@@ -128,7 +129,7 @@ const askSentinel = Effect.fnUntraced(function* (
 const ownPassword = "; give the Sentinels' own password in the URL, as &sentinelPassword=..."
 
 const masterRefused =
-  "a Sentinel refuses SENTINEL master, so a failover back to an earlier primary can give two leaders; allow +sentinel|master"
+  "without SENTINEL master, a failover back to an earlier primary could give two leaders; allow +sentinel|master"
 
 const leftOut =
   "the URL leaves out Sentinels that are known, so a split can give two leaders; list each Sentinel by its own address, or run SENTINEL RESET if some are gone for good"

@@ -4,7 +4,7 @@
  *
  * The user needs the permissions `execute` and `query`.
  */
-import { checkLayerOptions, duration, timeProblem } from "@coterie/membership/internal/options"
+import { checkOptions, duration, timeProblem } from "@coterie/membership/internal/options"
 import { Duration, Effect, Layer, Result, Schema } from "effect"
 
 import { ProtocolViolation, Unauthorized, Unavailable } from "../../ConsensusGroups.ts"
@@ -39,7 +39,7 @@ export const RqliteLeaseOptions = Schema.Struct({
  * (`OptionInvalid`). The layer starts even if the cluster is down.
  */
 export const layerRqlite = (options: (typeof RqliteLeaseOptions)["~type.make.in"]): Layer.Layer<LeaseStore> =>
-  Layer.effect(LeaseStore, Effect.flatMap(checkLayerOptions("store/rqlite", RqliteLeaseOptions, options), make))
+  Layer.effect(LeaseStore, Effect.flatMap(checkOptions("store/rqlite", RqliteLeaseOptions, options), make))
 
 const make = Effect.fnUntraced(function* (options: typeof RqliteLeaseOptions.Type) {
   const { execute, query } = yield* makeSql(options)

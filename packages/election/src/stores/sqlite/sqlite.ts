@@ -4,7 +4,7 @@
  * Not for network file systems, whose locks and shared memory SQLite cannot rely on. A process that is paused in the
  * middle of a write keeps the file locked, and no process leads until it resumes or exits.
  */
-import { checkLayerOptions, duration, timeProblem } from "@coterie/membership/internal/options"
+import { checkOptions, duration, timeProblem } from "@coterie/membership/internal/options"
 import { Duration, Effect, Layer, Schema } from "effect"
 
 import { createLeaseTable, leaseTable } from "../leaseSql.ts"
@@ -34,7 +34,7 @@ export const SqliteLeaseOptions = Schema.Struct({
 export const layerSqlite = (
   options: (typeof SqliteLeaseOptions)["~type.make.in"]
 ): Layer.Layer<LeaseStore, LeaseStoreError> =>
-  Layer.effect(LeaseStore, Effect.flatMap(checkLayerOptions("store/sqlite", SqliteLeaseOptions, options), make))
+  Layer.effect(LeaseStore, Effect.flatMap(checkOptions("store/sqlite", SqliteLeaseOptions, options), make))
 
 /** A store that cannot open its file is not tried again, so opening waits longer than a short `timeout`. */
 const openTimeMin = Duration.seconds(2)

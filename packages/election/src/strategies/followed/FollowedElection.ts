@@ -1,7 +1,7 @@
 /** The election on a non-voting node, which asks the voters who leads and never leads itself. */
 import { Membership, monotonicMillis, type NodeId, type PeerCall, PeerCalls } from "@coterie/membership"
 import { keepRunning } from "@coterie/membership/internal/keepRunning"
-import { checkLayerOptions, Time } from "@coterie/membership/internal/options"
+import { checkOptions, Time } from "@coterie/membership/internal/options"
 import { Duration, Effect, Layer, Option, Schedule, Schema, Stream, SubscriptionRef } from "effect"
 
 import { Election, type Leadership, NotLeading, type Quorum } from "../../Election.ts"
@@ -33,7 +33,7 @@ const Options = Schema.Struct({
 export const FollowedElection = {
   /** Follows the election until its scope closes. `whileLeader` never starts its work. */
   layer: (options: FollowOptions): Layer.Layer<Election, never, Membership | PeerCalls> =>
-    Layer.effect(Election, Effect.flatMap(checkLayerOptions("FollowedElection", Options, options), makeFollower))
+    Layer.effect(Election, Effect.flatMap(checkOptions("FollowedElection", Options, options), makeFollower))
 }
 
 /** What a node without a vote was told last. */

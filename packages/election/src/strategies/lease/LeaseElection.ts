@@ -6,10 +6,9 @@
  * store. The term is the lease's epoch. It increases and belongs to only one leader, so it is a fencing token. The
  * rules are in `core/leaseContender.ts`.
  *
- * The wall clock is only a floor for epochs, so that they rise also after a restore. Provide `layerSuspendClock` if
- * machines may be suspended.
+ * The wall clock is only a floor for epochs, so that they rise also after a restore.
  */
-import { checkLayerOptions } from "@coterie/membership/internal/options"
+import { checkOptions } from "@coterie/membership/internal/options"
 import { Clock, Duration, Effect, Layer, Random, Scope } from "effect"
 
 import { Election, type Leadership } from "../../Election.ts"
@@ -40,7 +39,7 @@ export const LeaseElection = {
    * defect (`OptionInvalid`).
    */
   layer: (options: LeaseElectionOptionsInput): Layer.Layer<Election, never, LeaseStore> =>
-    Layer.effect(Election, Effect.flatMap(checkLayerOptions("LeaseElection", LeaseElectionOptions, options), make))
+    Layer.effect(Election, Effect.flatMap(checkOptions("LeaseElection", LeaseElectionOptions, options), make))
 }
 
 const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.Type) {

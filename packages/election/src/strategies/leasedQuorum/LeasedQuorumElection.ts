@@ -6,13 +6,12 @@
  * belongs to only one leader, so it is a fencing token. It also increases under the same leader after another node's
  * failed bid; work then restarts with the new token. The rules are in `core/leasedQuorum.ts`.
  *
- * The wall clock is only a floor for terms, so that they rise also if the state is lost. Provide `layerSuspendClock` if
- * machines may be suspended. Change the members one at a time, by restarts or through `ChangingVoters`. A handover
- * takes three round trips and two disk writes.
+ * The wall clock is only a floor for terms, so that they rise also if the state is lost. takes three round trips and
+ * two disk writes.
  */
 import type { NodeId } from "@coterie/membership"
 import { keepRunning } from "@coterie/membership/internal/keepRunning"
-import { checkLayerOptions } from "@coterie/membership/internal/options"
+import { checkOptions } from "@coterie/membership/internal/options"
 import { Duration, Effect, Layer, Option, Scope, Stream } from "effect"
 
 import { Election, TransferRefused } from "../../Election.ts"
@@ -59,10 +58,7 @@ export const LeasedQuorumElection = {
   layer: (
     options: LeasedQuorumOptionsInput = {}
   ): Layer.Layer<Election, PromiseStoreFailed, LeaseTransport | PromiseStore> =>
-    Layer.effect(
-      Election,
-      Effect.flatMap(checkLayerOptions("LeasedQuorumElection", LeasedQuorumOptions, options), takePart)
-    )
+    Layer.effect(Election, Effect.flatMap(checkOptions("LeasedQuorumElection", LeasedQuorumOptions, options), takePart))
 }
 
 type Node = Effect.Success<ReturnType<typeof makeLeasedQuorumNode>>

@@ -4,7 +4,7 @@
  */
 import type { DatabaseSync } from "node:sqlite"
 
-import { checkLayerOptions } from "@coterie/membership/internal/options"
+import { checkOptions } from "@coterie/membership/internal/options"
 import { Effect, Layer, Schema } from "effect"
 
 import { PromisedEpoch, PromiseStore, PromiseStoreFailed, StoredSettings } from "./PromiseStore.ts"
@@ -26,14 +26,12 @@ export const SqlitePromiseStore = {
    * for more than 200 ms.
    */
   layer: (options: { readonly path: string; readonly node: string }): Layer.Layer<PromiseStore, PromiseStoreFailed> =>
-    Layer.effect(PromiseStore, Effect.flatMap(checkLayerOptions("SqlitePromiseStore", Options, options), make))
+    Layer.effect(PromiseStore, Effect.flatMap(checkOptions("SqlitePromiseStore", Options, options), make))
 }
 
-const Options = Schema.Struct({ path: Schema.String, node: Schema.String })
+const Options = Schema.Struct({ path: Schema.NonEmptyString, node: Schema.String })
 
 const make = Effect.fnUntraced(function* ({ node, path }: typeof Options.Type) {
-  if (path === "")
-    yield* Effect.logWarning("SqlitePromiseStore: path is empty, so a restart loses this node's promises; name a file")
   const attempt = <A>(operation: "load" | "save", run: () => A) =>
     Effect.try({ try: run, catch: (cause) => new PromiseStoreFailed({ operation, location: path, cause }) })
   // Node 22 warns when SQLite is loaded: only those who use it should read that.

@@ -1,12 +1,6 @@
 /** Runs the nodes of a user's service in one process, with real memberships and elections, on the `TestClock`. */
 import { NodeId } from "@coterie/membership"
-import {
-  checkLayerOptions,
-  duration,
-  type TimeInput,
-  withDefault,
-  wrongOption
-} from "@coterie/membership/internal/options"
+import { checkOptions, duration, type TimeInput, withDefault, wrongOption } from "@coterie/membership/internal/options"
 import { Clock, Context, type Duration, Effect, Exit, Fiber, type Layer, Option, Random, Schema, Scope } from "effect"
 
 import { Election } from "../../Election.ts"
@@ -103,7 +97,7 @@ const makeVotes = (): PromiseStore["Service"] => {
 const make = Effect.fnUntraced(function* <A, E, R>(
   input: TestClusterOptions<A, E, R>
 ): Effect.fn.Return<TestCluster<A, E>, E, Exclude<R, TestNodeServices> | Scope.Scope> {
-  const options = yield* checkLayerOptions("TestCluster", Options, input, ["layer"])
+  const options = yield* checkOptions("TestCluster", Options, input, ["layer"])
   const { nodes, seed, voters = nodes.slice(0, 3) } = options
   if (!("adjust" in (yield* Clock.Clock))) return yield* fail("needs a TestClock; provide TestClock.layer()")
   const shared = yield* Effect.context<Exclude<R, TestNodeServices>>()

@@ -117,24 +117,42 @@ describe.skipIf(!requireEngine("postgres", "the table of leases").available)("th
       })
     )
 
-    it.effect("of the last release goes on being used where the search path finds it, and may be moved", () =>
-      Effect.gen(function* () {
-        const server = yield* database("last_release")
-        yield* server.query("CREATE ROLE carol LOGIN; CREATE SCHEMA carol AUTHORIZATION carol")
-        yield* server.query(`SET ROLE carol; ${oldTable("carol")}; RESET ROLE`)
-        yield* server.query("INSERT INTO carol.coterie_lease VALUES('x', 'old#1', 7, 3, 5000)")
-        // Another user's table, where the new release would make one.
-        yield* server.query(oldTable("public"))
-        const carol = yield* openAs(server, "carol")
-        const { said, value } = yield* warnings(carol.read("x"))
-        assert.deepStrictEqual([value?.holder, value?.epoch], ["old#1", 7])
-        assert.lengthOf(said, 1)
-        assert.isTrue(yield* carol.renew("x", { holder: "old#1", epoch: 7 }))
+    it.effect(
+      "is refused on the search path outside the configured schema, until that is set or the table is moved",
+      () =>
+        Effect.gen(function* () {
+          const server = yield* database("last_release")
+          yield* server.query("CREATE ROLE carol LOGIN; CREATE SCHEMA carol AUTHORIZATION carol")
+          yield* server.query(`SET ROLE carol; ${oldTable("carol")}; RESET ROLE`)
+          yield* server.query("INSERT INTO carol.coterie_lease VALUES('x', 'old#1', 7, 3, 5000)")
+          // Another user's table, where the new release would make one.
+          yield* server.query(oldTable("public"))
+          const carol = yield* openAs(server, "carol")
+          assert.match((yield* Effect.flip(carol.read("x"))).message, /\?schema=carol .* SET SCHEMA "public"/)
+          const named = yield* openAs(server, "carol", { schema: "carol" })
+          assert.isTrue(yield* named.renew("x", { holder: "old#1", epoch: 7 }))
 
-        yield* server.query("DROP TABLE public.coterie_lease; ALTER TABLE carol.coterie_lease SET SCHEMA public")
-        const after = yield* warnings(carol.read("x").pipe(Effect.retry({ times: 1 })))
-        assert.strictEqual(after.value?.epoch, 7)
-        assert.deepStrictEqual(after.said, [])
+          yield* server.query("DROP TABLE public.coterie_lease; ALTER TABLE carol.coterie_lease SET SCHEMA public")
+          const after = yield* warnings(carol.read("x").pipe(Effect.retry({ times: 1 })))
+          assert.strictEqual(after.value?.epoch, 7)
+          assert.deepStrictEqual(after.said, [])
+        })
+    )
+
+    it.effect.each(["new", "stored"])("hides a %s secret from a role that may only read, and nothing else", (age) =>
+      Effect.gen(function* () {
+        const server = yield* database(`secret_${age}`)
+        const [reader, worker] = [`reader_${age}`, `worker_${age}`]
+        yield* server.query(`CREATE ROLE ${reader}; CREATE ROLE ${worker} LOGIN; ${oldTable("public")};
+          GRANT SELECT ON coterie_lease TO ${reader}; GRANT SELECT, INSERT, UPDATE ON coterie_lease TO ${worker}`)
+        const owner = yield* openAs(server)
+        if (age === "new") yield* owner.takeOver("#secret", claim)
+        else yield* server.query("INSERT INTO coterie_lease VALUES('#secret', 'a#1', 1, 1, 1)")
+        assert.strictEqual((yield* owner.read("#secret"))?.holder, "a#1")
+        const other = yield* openAs(server, worker)
+        assert.strictEqual((yield* other.read("#secret"))?.holder, "a#1")
+        assert.strictEqual(yield* other.takeOver("x", claim), 1)
+        assert.strictEqual(yield* server.query(`SET ROLE ${reader}; SELECT array_agg(name) FROM coterie_lease`), "x")
       })
     )
 
@@ -260,6 +278,25 @@ describe.skipIf(!requireEngine("postgres", "PostgreSQL over TLS").available)("Po
       assert.match((yield* Effect.flip(read("", { tls: {} }))).message, /tls\.ca.*tls\.rejectUnauthorized/)
       yield* read(`?sslmode=require&sslrootcert=${files.certificate}`)
       yield* read("?sslmode=no-verify")
+    })
+  )
+
+  it.live("binds the channel if the URL requires that, and refuses any other authentication", () =>
+    Effect.gen(function* () {
+      const { files } = yield* selfSigned
+      const server = yield* startPostgres({ tls: files })
+      const read = (query: string) =>
+        openAs({ url: `${server.url}?${query}&channel_binding=require` }, "coterie:pw").pipe(
+          Effect.flatMap((store) => store.read("x"))
+        )
+      const refusal = (query: string) => Effect.map(Effect.flip(read(query)), ({ message }) => message)
+      const authenticate = (method: string) =>
+        server.query(`DO $$ BEGIN EXECUTE format('COPY (VALUES (''host all all all ${method}'')) TO %L',
+          current_setting('hba_file')); END $$; ALTER ROLE coterie PASSWORD 'pw'; SELECT pg_reload_conf()`)
+      assert.include(yield* refusal("sslmode=no-verify"), "channel_binding=require")
+      yield* authenticate("scram-sha-256")
+      yield* Effect.retry(read("sslmode=no-verify"), { times: 100, schedule: Schedule.spaced("50 millis") })
+      assert.include(yield* refusal("sslmode=disable"), "channel_binding=require")
     })
   )
 

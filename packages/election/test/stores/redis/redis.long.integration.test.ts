@@ -140,15 +140,14 @@ for (const [engine, topology] of setups) {
         )
 
       if (topology === "sentinel") {
-        it.effect("warns if the URL leaves out a Sentinel, or one refuses to tell", () =>
+        it.effect("refuses a URL with only one of the Sentinels, and Sentinels that do not tell their epoch", () =>
           Effect.gen(function* () {
             const { sentinels, url } = yield* Setup
             assert.deepStrictEqual(yield* logAt(url, "all"), [])
-            const [only, ...others] = yield* logAt(url.replace(/,[^,]*/, ""), "two")
-            assert.include(only, "the URL leaves out Sentinels")
-            assert.deepStrictEqual(others, [])
+            assert.match((yield* logAt(url.replace(/,[^,]*/, ""), "two")).join(), /the URL leaves out Sentinels/)
+            assert.include(yield* problemOf(url.replace(/,[^,]*,[^,/?]*/, "")), "knows 3 Sentinels; the URL leaves out")
             yield* Effect.forEach(sentinels, (sentinel) => forbid(sentinel, "sentinel|master"))
-            assert.match((yield* logAt(url, "refused")).join(), /refuses SENTINEL master/)
+            assert.include(yield* problemOf(url), "allow +sentinel|master")
           }).pipe(Effect.scoped)
         )
 
@@ -458,21 +457,18 @@ describe.skipIf(!requireEngine("redis", "a store in one Redis").available)("a st
       const [port] = yield* Effect.promise(() => freePorts(1))
       yield* start(`tls-port ${port}\ntls-cert-file ${cert}\ntls-key-file ${key}\ntls-auth-clients no`)
       yield* take(yield* open(`rediss://127.0.0.1:${port}?caFile=${cert}`), "secure", "a")
-      assert.match(yield* problemOf(`rediss://127.0.0.1:${port}`), /self-signed certificate/)
+      assert.match(yield* problemOf(`rediss://127.0.0.1:${port}`), /self-signed certificate.*caFile=FILE.*verify=false/)
+      assert.match(yield* problemOf(`rediss://localhost:${port}?caFile=${cert}`), /altnames.*servername=NAME/)
+      yield* take(yield* open(`rediss://localhost:${port}?verify=false`), "unverified", "a")
     }).pipe(Effect.scoped)
   )
 
-  it.live.each([
-    ["allkeys-lru", 1],
-    ["volatile-lru", 0]
-  ])("warns if the policy may evict the lease: %s", ([policy, count]) =>
+  it.live("refuses a server whose policy may evict the lease, until that is changed", () =>
     Effect.gen(function* () {
-      const { url } = yield* start(`maxmemory 100mb\nmaxmemory-policy ${policy}`)
-      const logged = yield* logAt(url, "evicted")
-      assert.lengthOf(
-        logged.filter((line) => line.includes("may evict the lease")),
-        count
-      )
+      const { servers, url } = yield* start("maxmemory 100mb\nmaxmemory-policy allkeys-lru")
+      assert.include(yield* problemOf(url), "allkeys-lru may evict the lease")
+      yield* servers[0].command("CONFIG", "SET", "maxmemory-policy", "volatile-lru")
+      yield* take(yield* open(url), "kept", "a")
     }).pipe(Effect.scoped)
   )
 })

@@ -40,8 +40,7 @@ const start = Effect.gen(function* () {
   const follower = yield* FollowedElection.layer({
     voters: ["n0"],
     interval: Duration.seconds(1),
-    deadAfter: Duration.seconds(4),
-    termsFence: true
+    deadAfter: Duration.seconds(4)
   }).pipe(
     Layer.provide([
       Layer.succeed(PeerCalls, callsOf("n1")),

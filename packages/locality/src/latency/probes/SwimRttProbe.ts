@@ -7,7 +7,7 @@
  * measure at no extra cost, but their values are minutes old in a large cluster.
  */
 import { type CallFailed, NodeId, PeerCall, PeerCalls } from "@coterie/membership"
-import { checkLayerOptions, type TimeInput } from "@coterie/membership/internal/options"
+import { checkOptions, type TimeInput } from "@coterie/membership/internal/options"
 import { Effect, Layer } from "effect"
 
 import { EchoLimits, unlessLate } from "./loopLateness.ts"
@@ -30,7 +30,7 @@ export const SwimRttProbe = {
     Layer.effect(
       RttProbe,
       Effect.gen(function* () {
-        const limits = yield* checkLayerOptions("SwimRttProbe", EchoLimits, options, ["memberOf"])
+        const limits = yield* checkOptions("SwimRttProbe", EchoLimits, options, ["memberOf"])
         const calls = yield* PeerCalls
         yield* rttCall.serve(calls, () => Effect.void)
         return { measure: makeMeasure({ memberOf: sameName, ...options, ...limits }, calls) }

@@ -8,7 +8,7 @@
 import { connect } from "node:net"
 
 import { parseHostPort } from "@coterie/membership/internal/hostPort"
-import { checkLayerOptions, duration, timeProblem, type TimeInput } from "@coterie/membership/internal/options"
+import { checkOptions, duration, timeProblem, type TimeInput } from "@coterie/membership/internal/options"
 import { lookup } from "@coterie/membership/internal/sharedLookup"
 import { Clock, Duration, Effect, Layer, Schema } from "effect"
 
@@ -35,7 +35,7 @@ export const TcpConnectProbe = {
   layer: (options: TcpConnectProbeOptions = {}): Layer.Layer<RttProbe> =>
     Layer.effect(
       RttProbe,
-      Effect.map(checkLayerOptions("TcpConnectProbe", Limits, options, ["addressOf"]), ({ timeout }) => ({
+      Effect.map(checkOptions("TcpConnectProbe", Limits, options, ["addressOf"]), ({ timeout }) => ({
         measure: makeMeasure(timeout, options)
       }))
     )

@@ -13,7 +13,7 @@ import { monotonicMillis } from "@coterie/membership"
 import { parseHostPort } from "@coterie/membership/internal/hostPort"
 import { keepRunning } from "@coterie/membership/internal/keepRunning"
 import { logSeldom } from "@coterie/membership/internal/logSeldom"
-import { checkLayerOptions, OptionInvalid, type TimeInput } from "@coterie/membership/internal/options"
+import { checkOptions, OptionInvalid, type TimeInput } from "@coterie/membership/internal/options"
 import { addressesOf } from "@coterie/membership/internal/sharedLookup"
 import { Clock, Deferred, Duration, Effect, Layer, Redacted, Result, Schedule } from "effect"
 import { NetAddress } from "effect/net"
@@ -59,7 +59,7 @@ const keyLengthMin = 16
 type Pending = Deferred.Deferred<bigint>
 
 const make = Effect.fnUntraced(function* (options: UdpEchoProbeOptions) {
-  const limits = yield* checkLayerOptions("UdpEchoProbe", EchoLimits, options, ["key", "addressOf"])
+  const limits = yield* checkOptions("UdpEchoProbe", EchoLimits, options, ["key", "addressOf"])
   const secret = Redacted.value(options.key)
   if (secret.length < keyLengthMin) {
     return yield* Effect.die(

@@ -1,8 +1,8 @@
 /** The commands about the program itself. */
+import { nearestWord } from "@coterie/membership/internal/nearestWord"
 import { Console, Effect, Schema } from "effect"
 import { Argument, Command, type Completions } from "effect/cli"
 
-import { nearestWord } from "../../core/nearestWord.ts"
 import type { Feature } from "../../Feature.ts"
 import { usageError } from "../exit.ts"
 import { printReport } from "../print/output.ts"

@@ -1,8 +1,8 @@
 /** The parser's errors in the words of the help. */
+import { nearestWord } from "@coterie/membership/internal/nearestWord"
 import type { CliError, CommandSpec } from "effect/cli"
 
 import { featureOfCommand } from "../../core/missingCommands.ts"
-import { nearestWord } from "../../core/nearestWord.ts"
 import { argumentName, usedFlags, valueName } from "./commandSpecs.ts"
 
 /** One line for each mistake in a call of this command. */

@@ -142,6 +142,17 @@ const reachable: Rule = ({ membership, node, peer }) => [
     : [])
 ]
 
+/** A peer can vote, and can tell the others what operators have decided. SWIM needs keys on loopback too. */
+const trust: Rule = ({ membership: { keys, keys_file, mode, plaintext }, peer }) =>
+  mode !== "heartbeat" || isLoopback(peer.listen.host) || (keys ?? keys_file) !== undefined || plaintext === true
+    ? []
+    : [
+        issueAt(
+          ["membership", "keys_file"],
+          `is required, because other machines can reach ${formatHostPort(peer.listen)}: name a file with the output of \`coterie keyring generate\`, the same on every node; or set membership.plaintext: true to trust anyone who can reach the port`
+        )
+      ]
+
 const advertisedHost = (address: string): string =>
   URL.parse(address.includes("://") ? address : `tcp://${address}`)?.hostname.replace(/^\[|\]$/g, "") ?? ""
 
@@ -150,7 +161,16 @@ const engines: Rule = ({ backend, backends }) =>
     ? [issueAt(["backends"], "cannot be combined with backend; move that engine into this list")]
     : []
 
-const rules: ReadonlyArray<Rule> = [ownEntry, uniqueAddresses, swimProblems, election, voters, listeners, engines]
+const rules: ReadonlyArray<Rule> = [
+  ownEntry,
+  uniqueAddresses,
+  swimProblems,
+  election,
+  voters,
+  listeners,
+  trust,
+  engines
+]
 
 /** Problems between keys that are each valid on their own. Empty if there are none. */
 export const crossFieldProblems: Rule = (config) => rules.flatMap((rule) => rule(config))

@@ -60,7 +60,7 @@ const keys = {
   ),
   plaintext: optional(
     Switch,
-    "Trust anyone who reaches the port. With SWIM: use no keys. With heartbeats and keys: also accept nodes without keys while you roll the keys out; until you remove it, agents refuse commands for other nodes."
+    "Trust anyone who reaches the port. Set it instead of keys. With heartbeats, set it beside keys to also accept nodes without keys while you roll the keys out; until you remove it, agents refuse commands for other nodes."
   )
 }
 
@@ -139,8 +139,6 @@ export const MembershipSection = sectionBy({
 )
 
 const trustProblems = (mode: string, hasKeys: boolean, plaintext: boolean | undefined) => {
-  if (mode === "heartbeat" && plaintext !== undefined && !hasKeys)
-    return [{ path: ["plaintext"], issue: "is used with keys only: heartbeats without keys are always unencrypted" }]
   if (mode !== "swim" || hasKeys !== (plaintext === true)) return []
   return [
     hasKeys

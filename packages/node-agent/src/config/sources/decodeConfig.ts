@@ -1,7 +1,7 @@
 /** Checks a source tree against the schema and words what is wrong for the operator who wrote it. */
+import { nearestWord } from "@coterie/membership/internal/nearestWord"
 import { Result, Schema, type SchemaAST, SchemaIssue } from "effect"
 
-import { nearestWord } from "../../core/nearestWord.ts"
 import { unknownKey } from "../configValues.ts"
 import { remedyFor } from "../unknownSettings.ts"
 import { mayBeSecretAt } from "./schemaKeys.ts"

@@ -5,9 +5,9 @@
  * Variables without two underscores are ours only when they name a key at the top; others are left alone, because
  * Kubernetes sets COTERIE_PORT and the like for a service of our name.
  */
+import { nearestWord } from "@coterie/membership/internal/nearestWord"
 import type { Schema } from "effect"
 
-import { nearestWord } from "../../core/nearestWord.ts"
 import { remedyFor } from "../unknownSettings.ts"
 import { keysAt, shapeAt } from "./schemaKeys.ts"
 import { type ConfigProblem, type Origin, type Path, pathKey, type SourceTree } from "./SourceTree.ts"

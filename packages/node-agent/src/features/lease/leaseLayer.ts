@@ -2,15 +2,7 @@
 import { readFile } from "node:fs/promises"
 import { join } from "node:path"
 
-import {
-  FilePromiseStore,
-  layerSuspendClock,
-  LeaderNote,
-  LeaseElection,
-  LeaseStore,
-  PromiseStore,
-  StoreNote
-} from "@coterie/election"
+import { FilePromiseStore, LeaderNote, LeaseElection, LeaseStore, PromiseStore, StoreNote } from "@coterie/election"
 import { isKubernetes, openStore } from "@coterie/election/internal/openStore"
 import { Cause, Context, Effect, Layer, Option, Predicate, Schema } from "effect"
 
@@ -33,7 +25,7 @@ export const leaseElection = (config: LeaseConfig) =>
         termsAbove
       })
     )
-  ).pipe(Layer.provideMerge(storeLayer(config)), Layer.provide(layerSuspendClock))
+  ).pipe(Layer.provideMerge(storeLayer(config)))
 
 /** The leader's note. A leader that finds it empty fills it with what this agent kept as a voter of `leased`. */
 export const leaseNote = (config: LeaseConfig) =>

@@ -1,5 +1,4 @@
 /** Starts the feature `reads`. */
-import { layerSuspendClock } from "@coterie/election"
 import { Duration, Effect, Layer, Ref } from "effect"
 
 import { Status } from "../../runtime/status/Status.ts"
@@ -24,4 +23,4 @@ export const readsLayer = (config: ReadsConfig) =>
       })
       yield* serveProbes(config.node.id, tracked)
     })
-  ).pipe(Layer.provide(layerSuspendClock))
+  )

@@ -1,12 +1,10 @@
 /** Coordinates the shards of users' processes that follow the agents' election, and knows where each shard is. */
 import { defineFeature } from "../../Feature.ts"
 import { pinShardCommand, shardCommand, shardsCommand, unpinShardCommand } from "./commands.ts"
-import { shardsSections } from "./config.ts"
 
 /** Adds `coterie shards`, `shard` and `pin shard`, and reports failing shards in the status. Needs `drain`. */
 export const shards = defineFeature({
   name: "shards",
-  config: shardsSections,
   rules: async () => (await import("./core/rules.ts")).shardsRules,
   commands: [shardsCommand, shardCommand],
   subcommands: { pin: [pinShardCommand], unpin: [unpinShardCommand] },

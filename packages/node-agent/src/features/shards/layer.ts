@@ -18,16 +18,15 @@ import { override, unpin } from "../drain/decide.ts"
 import type { Workload } from "../drain/responses.ts"
 import { Workloads } from "../drain/Workloads.ts"
 import { ShardPinsApi } from "./api.ts"
-import type { ShardsConfig } from "./config.ts"
 import { reportFailures } from "./reportFailures.ts"
 
 /** Provides `ShardDirectory` if the election gives fencing tokens, and serves the routes in any case. */
-export const shardsLayer = (config: ShardsConfig) =>
+export const shardsLayer = (config: RuntimeConfig) =>
   Layer.effectContext(
     Effect.gen(function* () {
       const directory = yield* openDirectory(config)
       if (directory !== undefined) yield* reportFailures(directory)
-      if (config.shards.readiness) yield* (yield* Health).addReadinessCheck("shards", areReady(directory))
+      yield* (yield* Health).addReadinessCheck("shards", areReady(directory))
       const handlers = Layer.provide(shardsHandlers, [
         Layer.succeed(ShardDirectory, directory ?? noDirectory),
         HttpApiMiddleware.layerProblemDetails({ includeDetails: true })
@@ -51,12 +50,9 @@ export const shardsLayer = (config: ShardsConfig) =>
     })
   )
 
-/** As in `runShards`, it takes at least one kind, because a program may start its shards after its agent. */
+/** A broken release stops its rollout. An agent without kinds is ready. */
 const areReady = (directory: ShardDirectory["Service"] | undefined): Effect.Effect<boolean> =>
-  Effect.map(
-    directory?.local ?? Effect.succeed([]),
-    (kinds) => kinds.length > 0 && kinds.every(({ isReady }) => isReady)
-  )
+  Effect.map(directory?.local ?? Effect.succeed([]), (kinds) => kinds.every(({ isReady }) => isReady))
 
 const openDirectory = Effect.fnUntraced(function* (config: RuntimeConfig) {
   const { election } = yield* AgentElection

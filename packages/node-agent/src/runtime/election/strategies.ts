@@ -6,7 +6,6 @@ import {
   FilePromiseStore,
   FollowedElection,
   HeartbeatLeaseTransport,
-  layerSuspendClock,
   LeasedQuorumElection,
   type NoteFileFailed,
   PromiseStore,
@@ -94,7 +93,6 @@ const leased = (config: RuntimeConfig, own: OwnList) => {
     Layer.provide(HeartbeatLeaseTransport.layer),
     Layer.provide(promiseAboveRecovery(own)),
     Layer.provide(storedPromise(config)),
-    Layer.provide(layerSuspendClock),
     Layer.catchTag("PromiseStoreFailed", (failure) => Layer.effectContext(damaged(failure))),
     Layer.catchCause((cause) => Layer.effectContext(explainRefusal(cause)))
   )

@@ -13,7 +13,10 @@ const warnings: Readonly<Record<string, readonly [string, ReadonlyArray<RegExp>]
     [/anyone who reaches 10\.0\.0\.1:7480 can read/, /no TLS/]
   ],
   "changes from anywhere": ["api: { allowRemoteChanges: true }", [/give operators a token instead/]],
-  "peers without keys": ["peer: { listen: '10.0.0.1:7481' }", [/^peers are trusted without keys/]],
+  "peers without keys": [
+    "peer: { listen: '10.0.0.1:7481' }\nmembership: { mode: heartbeat, plaintext: true }",
+    [/^peers are trusted without keys/]
+  ],
   "peers that may still have no keys": [
     `peer: { listen: '10.0.0.1:7481' }\nmembership: { mode: heartbeat, plaintext: true, keys: ['${newSwimKey()}'] }`,
     [/remove membership\.plaintext when all nodes have their keys/]

@@ -18,7 +18,7 @@ const mistakes: Readonly<Record<string, readonly [Readonly<Record<string, string
   "an unknown section is refused": [
     { COTERIE_LEADERS__X: "1" },
     [
-      "COTERIE_LEADERS__X  names no key of the configuration; known there: cluster, node, peer, membership, election, diagnosis, locality, reads, rebalancer, primaries, shards, decommission, backend, backends, api, drain, telemetry"
+      "COTERIE_LEADERS__X  names no key of the configuration; known there: cluster, node, peer, membership, election, diagnosis, locality, reads, rebalancer, primaries, decommission, backend, backends, api, drain, telemetry"
     ]
   ],
   "a switch is true or false": [

@@ -41,25 +41,24 @@ const runAt =
 describe("an agent whose shards fail", () => {
   const membership = { interval: "500ms", deadAfter: "3s" }
 
-  it.live.each([false, true])("says so in its status until they recover; shards.readiness: %s", (readiness) =>
+  it.live("says so in its status, and is not ready, until they recover", () =>
     withAgent(
       (send) =>
         Effect.gen(function* () {
           const probe = Effect.map(send("/health/ready"), ({ status }) => status)
           const status = Effect.map(send("/v1/status"), ({ body }) => JSON.stringify(body))
           const schedule = Schedule.spaced("100 millis")
-          const unready = readiness ? 503 : 200
-          assert.strictEqual(yield* probe, unready)
+          assert.strictEqual(yield* probe, 200)
           let isBroken = true
           yield* joinRooms({ expect: 1, run: () => (isBroken ? Effect.fail("no database") : failBadKey()) })
           const failing = /4 of the 4 shards of rooms keep failing; shard 0 on n1: [^"]*no database/
           yield* Effect.repeat(status, { until: (text) => failing.test(text), schedule })
-          assert.strictEqual(yield* probe, unready)
+          assert.strictEqual(yield* probe, 503)
           isBroken = false
           yield* Effect.repeat(probe, { until: (code) => code === 200, schedule })
           yield* Effect.repeat(status, { until: (text) => !text.includes("shards.failing"), schedule })
         }).pipe(Effect.scoped),
-      { membership, ...(readiness && { shards: { readiness } }) }
+      { membership }
     )
   )
 })

@@ -3,7 +3,7 @@
  * watch. It reads them, and hands a primary over without losing an acknowledged write. docs/operators/sentinel.md lists
  * the permissions that this needs.
  */
-import { checkLayerOptions } from "@coterie/membership/internal/options"
+import { checkOptions } from "@coterie/membership/internal/options"
 import { Duration, Effect, type Scope } from "effect"
 
 import { lookTwice } from "../valkey/inspectCluster.ts"
@@ -77,7 +77,7 @@ export const makeSentinelDriver = Effect.fnUntraced(function* ({
   ...options
 }: SentinelOptions): Effect.fn.Return<SentinelDriver, ValkeyClientMissing, Scope.Scope> {
   const connections = yield* makeConnections(
-    yield* checkLayerOptions("engine/sentinel", ValkeyOptions, options),
+    yield* checkOptions("engine/sentinel", ValkeyOptions, options),
     sentinelLogin
   )
   const take = makeSurvey(connections)

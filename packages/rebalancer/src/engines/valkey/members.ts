@@ -5,7 +5,7 @@
  * The user needs `+info +cluster|shards +cluster|nodes +cluster|failover +cluster|reset +cluster|forget`, and
  * `+acl|dryrun` for `checkRights`. With `min-replicas-to-write`, it also needs `+config|get`.
  */
-import { checkLayerOptions } from "@coterie/membership/internal/options"
+import { checkOptions } from "@coterie/membership/internal/options"
 import { Effect, type Scope } from "effect"
 
 import { checkRights, type Precheck } from "./checkRights.ts"
@@ -33,7 +33,7 @@ export interface ValkeyMembers {
 export const makeValkeyMembers = Effect.fnUntraced(function* (
   input: (typeof ValkeyOptions)["~type.make.in"]
 ): Effect.fn.Return<ValkeyMembers, ValkeyClientMissing, Scope.Scope> {
-  const options = yield* checkLayerOptions("members/valkey", ValkeyOptions, input)
+  const options = yield* checkOptions("members/valkey", ValkeyOptions, input)
   const send = yield* makeSend(() => options)
   const ask = (address: string) => readView(send, address, options.tls !== undefined)
   const clusterAt = (address: string) =>

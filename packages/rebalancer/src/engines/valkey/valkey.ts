@@ -12,7 +12,7 @@
  * `enableSlotStats`, and `+cluster|failover` for `ValkeyFailover`. With `+function|list` it compares the code of
  * function libraries, and without it their number.
  */
-import { checkLayerOptions } from "@coterie/membership/internal/options"
+import { checkOptions } from "@coterie/membership/internal/options"
 import { Context, Effect, Layer, Semaphore } from "effect"
 
 import { ElectionGate } from "../../sweep/ElectionGate.ts"
@@ -72,7 +72,7 @@ export const layerValkey = (
 ): Layer.Layer<ValkeyPorts | SlotMover | ValkeyFailover | ValkeyServers | ValkeySurvey, ValkeyClientMissing> =>
   Layer.effectContext(
     Effect.gen(function* () {
-      const cluster = yield* makeCluster(yield* checkLayerOptions("engine/valkey", ValkeyOptions, options))
+      const cluster = yield* makeCluster(yield* checkOptions("engine/valkey", ValkeyOptions, options))
       const placement = makePlacement(cluster)
       const turn = yield* Semaphore.make(1)
       const dispatcher = makeDispatcher(cluster, placement.restart, turn)

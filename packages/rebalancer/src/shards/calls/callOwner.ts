@@ -18,7 +18,7 @@
 import { monotonicMillisOf, type NodeId } from "@coterie/membership"
 import { type Alarm, makeAlarm } from "@coterie/membership/internal/alarm"
 import { keepRunning } from "@coterie/membership/internal/keepRunning"
-import { Clock, Context, Duration, Effect, Latch, Metric, Result, type Schema, type Tracer } from "effect"
+import { Clock, Context, Duration, Effect, Latch, Metric, Result, type Schema, Tracer } from "effect"
 
 import { shardOfKey } from "../core/shardOfKey.ts"
 import { ShardCallFailed } from "../model/ShardCallFailed.ts"
@@ -177,13 +177,14 @@ export const effectCall =
     Effect.contextWith((context: Context.Context<never>) => {
       const held = Context.get(context, HeldKey)
       const origin = Context.get(context, CallOrigin)
-      const send = (span?: Tracer.Span) =>
+      const send = (span?: Tracer.AnySpan) =>
         Effect.callback<Schema.Json, ShardCallFailed>((resume) => {
           const own = { timeout: options?.timeout, held, origin, span: propagated(span) }
           return Effect.sync(
             caller.call<Schema.Json>(key, question, own, (result) => resume(Effect.fromResult(result)))
           )
         })
+      if (options?.spanName === false) return send(Context.getOrUndefined(context, Tracer.ParentSpan))
       return isTraced(context) ? Effect.useSpan(options?.spanName ?? "Shards.call", clientSpan, send) : send()
     })
 

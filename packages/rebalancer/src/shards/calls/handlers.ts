@@ -113,7 +113,7 @@ class PromiseCall<Question> implements ShardCall<Question> {
 export const effectHandler = <Question, R>(
   handle: (asked: ShardQuestion<Question>) => Effect.Effect<unknown, unknown, R>,
   given: Context.Context<R>,
-  operation = "answer"
+  operation: string | false = "answer"
 ): Handler => {
   const services = withoutSpan(given)
   const isAlwaysTraced = hasTracer(services)
@@ -121,7 +121,7 @@ export const effectHandler = <Question, R>(
     const own = Context.add(held === undefined ? services : Context.add(services, HeldKey, held), CallOrigin, origin)
     const handled = Effect.suspend(() => handle(typed<Question>(asked)))
     const fiber = Effect.runForkWith(account === undefined ? own : charging(own, account))(
-      isAlwaysTraced || attempt.span !== undefined
+      operation !== false && (isAlwaysTraced || attempt.span !== undefined)
         ? Effect.withSpan(handled, `${attempt.name}.${operation}`, handlerSpanOptions(attempt.span))
         : handled
     )

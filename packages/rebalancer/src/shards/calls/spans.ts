@@ -6,9 +6,9 @@ import type { ShardCallOptions } from "../model/ShardsService.ts"
 /** The caller's span, as far as it travels. */
 export type CallerSpan = Pick<Tracer.AnySpan, "traceId" | "spanId" | "sampled">
 
-/** The options of a call that names its own span. */
+/** The options of a call that names its own span, or has none. */
 export interface NamedCall extends ShardCallOptions {
-  readonly spanName?: string
+  readonly spanName?: string | false
 }
 
 /** Whether the context has a tracer of the user's. Effect's own tracer exports nothing. */

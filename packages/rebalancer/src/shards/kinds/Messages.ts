@@ -2,7 +2,7 @@
 import type { Schema } from "effect"
 
 import { type ErrorCodec, errorCodec } from "./errorCodec.ts"
-import { type MessageCodec, messageCodec, type MessageType } from "./messageCodec.ts"
+import { type MessageCodec, messageCodec, type MessageType, requestCodec } from "./messageCodec.ts"
 
 /** The types of a kind's messages. */
 export interface Messages {
@@ -40,6 +40,8 @@ export interface ShardKindOptions<
   readonly stream?: { readonly request?: MessageType<StreamRequest>; readonly item?: MessageType<Item> }
   /** `{ request, reply }`: what `read` sends, and what it returns as `answer`. */
   readonly read?: { readonly request?: MessageType<ReadRequest>; readonly reply?: MessageType<ReadReply> }
+  /** With `"ignore"`, an owner drops a request's unknown fields and runs it. By default it refuses the request. */
+  readonly onExcessProperty?: "ignore" | undefined
 }
 
 /** A codec for each message. */
@@ -48,12 +50,12 @@ export type Codecs = Readonly<Record<Exclude<keyof Messages, "error">, MessageCo
 /** The codecs of one call or one stream. The `reply` of a stream is that of its items. */
 export type ExchangeCodecs = Pick<Codecs, "request" | "reply" | "error">
 
-export const codecsOf = ({ error, read, reply, request, stream }: ShardKindOptions): Codecs => ({
-  request: messageCodec(request),
+export const codecsOf = ({ error, onExcessProperty, read, reply, request, stream }: ShardKindOptions): Codecs => ({
+  request: requestCodec(request, { onExcessProperty }),
   reply: messageCodec(reply),
-  streamRequest: messageCodec(stream?.request),
+  streamRequest: requestCodec(stream?.request, { onExcessProperty }),
   item: messageCodec(stream?.item),
-  readRequest: messageCodec(read?.request),
+  readRequest: requestCodec(read?.request, { onExcessProperty }),
   readReply: messageCodec(read?.reply),
   error: errorCodec(error)
 })

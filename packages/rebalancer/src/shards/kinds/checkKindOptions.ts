@@ -3,7 +3,7 @@ import { checkOptions, OptionInvalid } from "@coterie/membership/internal/option
 import { Effect, Predicate, Schema } from "effect"
 
 import { shardSetOptions } from "../model/ShardsOptions.ts"
-import type { AnyRpcGroup } from "./entities/methodCodecs.ts"
+import { type AnyRpcGroup, obeyed } from "./entities/methodCodecs.ts"
 import type { ShardKindOptions } from "./Messages.ts"
 
 const of = "ShardKind.make"
@@ -16,7 +16,9 @@ export const checkKindOptions = ({
   ...options
 }: ShardKindOptions & { readonly rpcs?: AnyRpcGroup | undefined }) => {
   if (rpcs !== undefined) checkRpcs(rpcs, options)
-  const { name, read = {}, shards, stream = {}, ...calls } = options
+  const { name, onExcessProperty, read = {}, shards, stream = {}, ...calls } = options
+  if (![undefined, "ignore"].includes(onExcessProperty))
+    throw refusing("onExcessProperty")('must be "ignore", or unset')
   for (const [prefix, group] of Object.entries({ "": calls, "stream.": stream, "read.": read }))
     for (const [key, value] of Object.entries<unknown>(group)) checkMessage(prefix + key, value)
   return Effect.runSync(checkOptions(of, ShardSet, { name, shards }))
@@ -35,8 +37,14 @@ const checkRpcs = (rpcs: AnyRpcGroup, options: ShardKindOptions): void => {
   if (beside !== undefined)
     throw refusing(beside)("cannot be combined with rpcs, where each method has its own schemas")
   const checkAnnotations = (where: string, { annotations }: Pick<AnyRpcGroup, "annotations">): void => {
-    const key = [...annotations.mapUnsafe.keys()].find((key) => key.startsWith("effect/cluster/"))
-    if (key !== undefined) throw refused(`has the annotation ${key} on ${where}; only Effect's cluster supports it`)
+    for (const key of annotations.mapUnsafe.keys()) {
+      const refusal = (reason: string) => refused(`has the annotation ${key} on ${where}; ${reason}`)
+      const isObeyed = Object.values(obeyed).some((known) => known.key === key)
+      if (key.startsWith("effect/cluster/")) throw refusal("only Effect's cluster supports it")
+      if (isObeyed && annotations === rpcs.annotations) throw refusal("it belongs on each method, so use annotateRpcs")
+      // OpenRpc's annotations only describe a method.
+      if (!isObeyed && /^effect\/rpc\/(?!OpenRpc\/)/.test(key)) throw refusal("a kind does not support it")
+    }
   }
   checkAnnotations("the group", rpcs)
   for (const rpc of rpcs.requests.values()) {
@@ -49,7 +57,7 @@ const checkRpcs = (rpcs: AnyRpcGroup, options: ShardKindOptions): void => {
 const checkMessage = (option: string, value: unknown): void => {
   const refused = refusing(option)
   if (!messages.includes(option))
-    throw refused(`is not an option; the options are name, shards, rpcs, ${messages.join(", ")}`)
+    throw refused(`is not an option; the options are name, shards, rpcs, onExcessProperty, ${messages.join(", ")}`)
   if (value === undefined || Schema.isSchema(value)) return
   if (option === "error") throw refused("must be a schema of Effect, which tells your errors from defects")
   if (!Predicate.isTagged(value, "Unchecked")) throw refused("must be a schema of Effect, or ShardKind.unchecked()")

@@ -42,8 +42,11 @@ export const isDefect = (encoded: unknown): boolean =>
     ? encoded.isDefect
     : !(encoded instanceof DeclaredError || encoded instanceof UnsendableAnswer)
 
-export const errorCodec = (schema: Schema.Codec<unknown, unknown> = Schema.Never): ErrorCodec => {
-  const codec = messageCodec(schema)
+export const errorCodec = (
+  schema: Schema.Codec<unknown, unknown> = Schema.Never,
+  options?: SchemaAST.ParseOptions
+): ErrorCodec => {
+  const codec = messageCodec(schema, options)
   const decode = (sent: unknown) => Result.try(() => codec.decode(sent))
   const isDeclared = declaredBy(schema)
 

@@ -33,14 +33,19 @@ export const asAnnotated = (sent: unknown): Annotated => (sent instanceof Annota
 /** The codec of a message without a schema. */
 const unchanged: MessageCodec = { encode: (value) => new Annotated(value), decode: (sent) => asAnnotated(sent).value }
 
-export const messageCodec = (type: MessageType<unknown> | undefined): MessageCodec => {
+/** `options` apply to encoding and decoding, unless decoding has its own. */
+export const messageCodec = (
+  type: MessageType<unknown> | undefined,
+  options?: SchemaAST.ParseOptions,
+  decoding = options
+): MessageCodec => {
   if (type === undefined || !("ast" in type)) return unchanged
   const json = Schema.toCodecJson(type)
   const encodedAst = SchemaAST.toEncoded(type.ast)
-  const encode = Schema.encodeSync(type)
-  const decode = Schema.decodeResult(type)
-  const encodeJson = Schema.encodeResult(json)
-  const decodeJson = Schema.decodeUnknownResult(json)
+  const encode = Schema.encodeSync(type, options)
+  const decode = Schema.decodeResult(type, decoding)
+  const encodeJson = Schema.encodeResult(json, options)
+  const decodeJson = Schema.decodeUnknownResult(json, decoding)
   return {
     encode: (value) => {
       const encoded = encode(value)
@@ -57,6 +62,13 @@ export const messageCodec = (type: MessageType<unknown> | undefined): MessageCod
     }
   }
 }
+
+/**
+ * An owner refuses a request with a field that it does not know. In a rolling deploy, it would otherwise run a new
+ * caller's `dryRun` for real.
+ */
+export const requestCodec = (type: MessageType<unknown> | undefined, options?: SchemaAST.ParseOptions): MessageCodec =>
+  messageCodec(type, options, { ...options, onExcessProperty: options?.onExcessProperty ?? "error" })
 
 /** What a codec threw, in one line. A schema's message has the path of the wrong field in its second line. */
 export const describeMismatch = (thrown: unknown): string => {

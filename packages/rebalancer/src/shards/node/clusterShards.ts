@@ -2,7 +2,7 @@
 import { Election } from "@coterie/election"
 import { Membership } from "@coterie/membership"
 import { keepRunning } from "@coterie/membership/internal/keepRunning"
-import { checkLayerOptions } from "@coterie/membership/internal/options"
+import { checkOptions } from "@coterie/membership/internal/options"
 import { Context, Deferred, Duration, Effect, Layer, Option, Scope, Struct } from "effect"
 
 import { notMine, refuse, type Send } from "../calls/Attempt.ts"
@@ -48,7 +48,7 @@ type Input<State, R, R2> = (typeof ShardsOptions)["~type.make.in"] & ShardCode<S
 export const makeClusterShards = Effect.fnUntraced(function* <State, R, R2>(input: Input<State, R, R2>) {
   const supervisor = Option.getOrUndefined(yield* Effect.serviceOption(KindSupervisor))
   const given = { ...Struct.omit(input, ["run", "state"]), interval: input.interval ?? supervisor?.interval }
-  const options = yield* checkLayerOptions("Shards", ShardsOptions, given, ["run", "state"])
+  const options = yield* checkOptions("Shards", ShardsOptions, given, ["run", "state"])
   const supervised = yield* supervisor?.admit(options) ?? Effect.undefined
   const { handOver, name, shards: count } = options
   // Outlives the handover at the end, which needs leases to be renewed and calls to go on.

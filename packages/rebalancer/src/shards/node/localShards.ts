@@ -1,6 +1,6 @@
 /** Shards without a cluster: this process owns them all. */
 import { closingTimeout } from "@coterie/membership/internal/closingTimeout"
-import { checkLayerOptions } from "@coterie/membership/internal/options"
+import { checkOptions } from "@coterie/membership/internal/options"
 import { Duration, Effect, Schema, SubscriptionRef } from "effect"
 
 import { effectCall, makeCaller } from "../calls/callOwner.ts"
@@ -31,7 +31,7 @@ const handOver = Duration.seconds(10)
 export const makeLocalShards = Effect.fnUntraced(function* <State, R, R2>(
   input: typeof LocalOptions.Type & ShardCode<State, R, R2>
 ) {
-  const { name, shards: count } = yield* checkLayerOptions("Shards", LocalOptions, input, ["run", "state"])
+  const { name, shards: count } = yield* checkOptions("Shards", LocalOptions, input, ["run", "state"])
   const starts = watchStarts(count)
   const { reads, work } = yield* starts.host({ ...soleHost({ name, shards: count }), self, handOver }, input)
   const sendRead = makeCallQueue(deliverReads(reads)).send

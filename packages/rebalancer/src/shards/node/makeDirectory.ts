@@ -1,5 +1,5 @@
 /** `ShardDirectory` of one node. */
-import { checkLayerOptions, type TimeInput } from "@coterie/membership/internal/options"
+import { checkOptions, type TimeInput } from "@coterie/membership/internal/options"
 import { Effect, Predicate, Schema } from "effect"
 
 import type { DirectoryAnswer } from "../model/directoryMessages.ts"
@@ -12,7 +12,7 @@ const Options = Schema.Struct({ interval: ShardsOptions.fields.interval })
 
 /** Queries the current coordinator, which may be this node. */
 export const makeDirectory = Effect.fnUntraced(function* (options: { readonly interval?: TimeInput }) {
-  const { interval } = yield* checkLayerOptions("ShardDirectory", Options, options)
+  const { interval } = yield* checkOptions("ShardDirectory", Options, options)
   const node = yield* nodeShards(yield* timingOf({ interval }))
   return {
     local: Effect.sync(() => Array.from(node.local, ([name, { isReady }]) => ({ name, isReady: isReady() }))),

@@ -29,20 +29,18 @@ const programOptions: Readonly<Record<string, ObjectOption>> = {
 }
 
 /** Checks all options, and returns those of the schema with their defaults. Throws `OptionInvalid`. */
-export const checkProgramOptions = <S extends Schema.Top & { readonly fields: object }>(
+export const checkProgramOptions = <S extends Schema.Top>(
   of: string,
   schema: S,
   input: OptionsInput<S> & LoggerOption,
   others: Readonly<Record<string, ObjectOption>> = {}
 ): S["Type"] => {
   const objects = { ...programOptions, ...others }
-  const known = [...Object.keys(schema.fields), ...Object.keys(objects), "logger"].toSorted()
   for (const [option, value] of Object.entries(input)) {
-    const refused = (detail: string) => new OptionInvalid({ of, option, detail })
-    if (!known.includes(option)) throw refused(`${option} is not an option; the options are ${known.join(", ")}`)
     const [fits, expected] = objects[option] ?? []
-    if (value !== undefined && fits?.(value) === false) throw refused(`${option} must be ${expected}`)
+    if (value !== undefined && fits?.(value) === false)
+      throw new OptionInvalid({ of, option, detail: `${option} must be ${expected}` })
   }
   checkLogger(of, input.logger)
-  return Effect.runSync(checkOptions(of, schema, input))
+  return Effect.runSync(checkOptions(of, schema, input, [...Object.keys(objects), "logger"]))
 }

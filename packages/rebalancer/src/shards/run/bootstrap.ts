@@ -3,8 +3,8 @@ import { isIP } from "node:net"
 import { hostname } from "node:os"
 import process from "node:process"
 
-import { type Election, layerSuspendClock } from "@coterie/election"
-import { placeOptions, placeProblem, warnOfStateFile } from "@coterie/election/internal/meetingPlace"
+import type { Election } from "@coterie/election"
+import { misplaced, type Place, placeOptions, placeProblem } from "@coterie/election/internal/meetingPlace"
 import { isKubernetes, kubernetesLease, type Store } from "@coterie/election/internal/openStore"
 import type { Membership, PeerCalls } from "@coterie/membership"
 import { formatHostPort, parseHostPort } from "@coterie/membership/internal/hostPort"
@@ -37,8 +37,8 @@ const Port = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 65_535 }))
 const withPort = (address: string): string => (isIP(address) > 0 ? formatHostPort({ host: address, port: 0 }) : address)
 
 /** A database keeps the secret itself, and a Lease must not. */
-const secretProblem = (options: { readonly store?: Store; readonly secret?: string; readonly sealed?: boolean }) => {
-  const { sealed, secret, store } = options
+const secretProblem = (options: Place) => {
+  const { plaintext, secret, store } = options
   if (!isKubernetes(store))
     return secret === undefined
       ? undefined
@@ -52,7 +52,7 @@ const secretProblem = (options: { readonly store?: Store; readonly secret?: stri
       issue:
         "secret is needed with kubernetes:, because many accounts may read a Lease; pass the same text from a Secret to every pod"
     }
-  return sealed === false ? { path: ["sealed"], issue: "sealed cannot be false with kubernetes:" } : undefined
+  return plaintext === true ? { path: ["plaintext"], issue: "plaintext cannot be set with kubernetes:" } : undefined
 }
 
 const isOutageTime = (time: Duration.Duration, lease: Duration.Duration): boolean =>
@@ -98,22 +98,6 @@ export const clusterOptions = {
     )
   ),
   /**
-   * With a store: `true` turns encryption on for a cluster that has none, and `false` starts a new cluster without
-   * encryption. If it is unset, a new cluster is encrypted, and an existing cluster stays as it is.
-   */
-  sealed: Schema.optionalKey(Schema.Boolean),
-  /**
-   * With `peers` or `kubernetes:`, a random text of 16 characters or more that encrypts all traffic. It must be the
-   * same in every process. Among `peers` without a secret, any process can take part.
-   */
-  secret: Schema.optionalKey(
-    Schema.String.check(
-      Schema.makeFilter(
-        (text) => text.length >= 16 || "expected 16 characters or more, as from openssl rand -base64 32"
-      )
-    )
-  ),
-  /**
    * A port on 127.0.0.1 for `coterie shards`, `/metrics` and the web page. `coterie` asks at 7480 unless you give it
    * `--endpoint`. Processes and kinds of shards may share the port; one process then answers.
    */
@@ -132,13 +116,7 @@ export const clusterProblem = (options: ClusterPlace) => {
   const { host, store, storeOutage } = options
   if (store === undefined) {
     if (storeOutage !== undefined) return { path: ["storeOutage"], issue: "storeOutage is for a store, not for peers" }
-    const misplaced = (["port", "advertise", "sealed"] as const).find((option) => option in options)
-    return (
-      misplaced && {
-        path: [misplaced],
-        issue: `${misplaced} is for a store; peers have their URLs and a secret`
-      }
-    )
+    return misplaced(options, ["host", "port", "advertise"], "a store; a peer listens at its URL")
   }
   if (storeOutage !== undefined && !isOutageTime(storeOutage, leaseOf(options)))
     return wrongOption(options, "storeOutage", "must be longer than lease, and 1 day at most")
@@ -185,33 +163,23 @@ export type BootstrapFailure = Layer.Error<ReturnType<typeof bootstrapAmongPeers
 /** How often a process renews its shards' leases. */
 export const intervalOf = (options: ClusterPlace): Duration.Duration => Duration.divideUnsafe(leaseOf(options), 4)
 
-/** Meets the other processes. `of` names the caller in warnings. With `count`, the store guards the number of shards. */
+/** Meets the other processes. With `count`, the store guards the number of shards. */
 export const bootstrap = (
-  of: string,
   options: ClusterPlace,
   count?: ShardCount
-): Layer.Layer<Election | Membership | PeerCalls, BootstrapFailure> =>
-  Layer.unwrap(Effect.andThen(warnOfUnused(of, options), choose(options, count))).pipe(
-    // Merged, because the leases of shards and the ages of copies must count a suspension too.
-    Layer.provideMerge(layerSuspendClock)
-  )
-
-const warnOfUnused = (of: string, options: ClusterPlace): Effect.Effect<void> =>
-  options.peers !== undefined && options.host !== undefined
-    ? Effect.logWarning(`${of}: ignores host, which is for a store; a peer listens at its URL`)
-    : warnOfStateFile(of, options)
+): Layer.Layer<Election | Membership | PeerCalls, BootstrapFailure> => Layer.unwrap(choose(options, count))
 
 const choose = (
   options: ClusterPlace,
   count: ShardCount | undefined
 ): Effect.Effect<Layer.Layer<Election | Membership | PeerCalls, BootstrapFailure>> => {
-  const { advertise, host = "127.0.0.1", name, peers, port = 0, sealed, secret, stateFile } = options
+  const { advertise, host = "127.0.0.1", name, peers, plaintext, port = 0, secret, stateFile } = options
   const { self = `${hostname()}-${process.pid}`, store = "" } = options
   const lease = leaseOf(options)
   if (peers !== undefined && stateFile !== undefined) {
     return Effect.map(
       Effect.promise(() => import("./bootstrapAmongPeers.ts")),
-      ({ bootstrapAmongPeers }) => bootstrapAmongPeers({ name, self, peers, stateFile, lease, secret })
+      ({ bootstrapAmongPeers }) => bootstrapAmongPeers({ name, self, peers, stateFile, lease, plaintext, secret })
     )
   }
   return Effect.map(
@@ -227,7 +195,7 @@ const choose = (
         lease,
         storeOutage: options.storeOutage,
         count,
-        sealed,
+        plaintext,
         secret
       })
   )

@@ -30,7 +30,7 @@ export interface StoreBootstrap {
   readonly storeOutage: Duration.Duration | undefined
   /** Undefined if the kinds of shards are not known yet. */
   readonly count: ShardCount | undefined
-  readonly sealed: boolean | undefined
+  readonly plaintext: boolean | undefined
   /** Used instead of a secret in the store. */
   readonly secret: string | undefined
 }
@@ -39,11 +39,12 @@ export interface StoreBootstrap {
 export const bootstrapAtStore = (options: StoreBootstrap) =>
   Layer.unwrap(
     Effect.gen(function* () {
-      const { count, lease, name, sealed, self, storeOutage } = options
+      const { count, lease, name, plaintext, self, storeOutage } = options
       const transport = yield* openPort(options)
       const { standAside, store } = withStandAside(yield* LeaseStore, lease)
       const checkCount = count === undefined ? Effect.void : checkShardCount(store, count)
-      const secret = options.secret === undefined ? yield* makeStoreSecret(name, sealed) : givenSecret(options.secret)
+      const secret =
+        options.secret === undefined ? yield* makeStoreSecret(name, plaintext === true) : givenSecret(options.secret)
       // A store that is down does not hold up the start. The number is checked again before this process coordinates.
       yield* checkCount.pipe(
         // Before membership answers: the others may still be calling an earlier process at this address.
@@ -51,7 +52,7 @@ export const bootstrapAtStore = (options: StoreBootstrap) =>
         Effect.catchTag("LeaseStoreError", () => Effect.void),
         Effect.timeoutOption(firstAnswerTimeout)
       )
-      // A coordinator overwrites the sign that an earlier release began the cluster, so it must know the secret first.
+      // Without the secret, no other process could follow this coordinator.
       const takeOver: typeof store.takeOver = (name, claim) =>
         secret.known.pipe(
           Effect.andThen(checkCount),

@@ -40,7 +40,7 @@ export const shardsAt = <State>(
           )
         )
   return Layer.provideMerge(Layer.mergeAll(asked, probed, counted), running).pipe(
-    Layer.provideMerge(bootstrap("runShards", options, options)),
+    Layer.provideMerge(bootstrap(options, options)),
     Layer.provide(stateFile === undefined ? Layer.empty : Layer.effectDiscard(checkPeersCount(stateFile, options)))
   )
 }

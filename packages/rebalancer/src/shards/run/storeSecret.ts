@@ -9,10 +9,11 @@
 import { randomBytes } from "node:crypto"
 
 import { LeaseStore, type LeaseStoreError } from "@coterie/election"
+import { secretKey } from "@coterie/election/internal/secretKey"
 import { Effect, Latch, Semaphore } from "effect"
 
-import { decideSealing, type Sealing } from "./core/sealing.ts"
-import { secretKey } from "./secretKey.ts"
+/** How a cluster talks: `sealed` with the secret in its store, or `unsealed`, open to any process that reaches a port. */
+type Sealing = "sealed" | "unsealed"
 
 /** The secret as one process knows it. */
 export interface StoreSecret {
@@ -30,8 +31,8 @@ export const givenSecret = (secret: string): StoreSecret => {
   return { currentKey: () => key, refresh: Effect.void, known: Effect.void }
 }
 
-/** The secret of the shards of this name; `wanted` is the option `sealed`. */
-export const makeStoreSecret = Effect.fnUntraced(function* (name: string, wanted: boolean | undefined) {
+/** The secret of the shards of this name. The first process without `plaintext` turns encryption on for good. */
+export const makeStoreSecret = Effect.fnUntraced(function* (name: string, plaintext: boolean) {
   const store = yield* LeaseStore
   const known = yield* Latch.make()
   const turn = yield* Semaphore.make(1)
@@ -40,13 +41,12 @@ export const makeStoreSecret = Effect.fnUntraced(function* (name: string, wanted
   let key: Uint8Array | undefined = secretKey(secret)
 
   const refresh = Effect.gen(function* () {
-    const isOfEarlierRelease = sealing === undefined && (yield* wasLedByEarlierRelease(store, name))
     const decided = yield* agree(store, `${name}#sealing`, (stored) =>
-      decideSealing({ stored, remembered: sealing, wanted, isOfEarlierRelease })
+      plaintext && sealing !== "sealed" && (stored ?? "unsealed") === "unsealed" ? "unsealed" : "sealed"
     )
     const agreed = decided === "sealed" ? yield* agree(store, "#secret", (stored) => stored ?? secret) : secret
     if (decided === sealing && agreed === secret) return
-    if (decided !== sealing) yield* report(name, decided, wanted)
+    if (plaintext && decided === "sealed" && sealing !== "sealed") yield* Effect.logWarning(noEffect, { name })
     sealing = decided
     secret = agreed
     key = decided === "sealed" ? secretKey(secret) : undefined
@@ -74,19 +74,4 @@ export const agree = Effect.fnUntraced(function* <Text extends string>(
   }
 })
 
-/** Coordinators count themselves in a note. A name in place of the number shows a cluster that began without encryption. */
-const wasLedByEarlierRelease = ({ notes }: LeaseStore["Service"], name: string) =>
-  Effect.map(notes.read(name, "leaders"), (note) => note?.text.includes("@") === true)
-
-const report = (name: string, sealing: Sealing, wanted: boolean | undefined): Effect.Effect<void> => {
-  if (sealing === "unsealed")
-    return Effect.logWarning(
-      "these shards accept unauthenticated traffic: any process that reaches their port can call and own them. To stop that, set sealed: true",
-      { name }
-    )
-  return wanted === false
-    ? Effect.logWarning("sealed: false has no effect, because these shards already require authentication", {
-        name
-      })
-    : Effect.void
-}
+const noEffect = "plaintext has no effect, because these shards already require authentication"

@@ -59,13 +59,15 @@ export const effectStreamHandler =
     generate: (asked: StreamCall<unknown, unknown>) => Stream.Stream<unknown, unknown, R>,
     services: Context.Context<R>,
     readsNotes: boolean,
-    operation = "stream"
+    operation: string | false = "stream"
   ): Handler =>
   (asked, run) => {
     const { name, span } = run.attempt
     const iterate = (call: StreamCall<unknown, unknown>) =>
       Stream.toAsyncIterableWith(
-        Stream.withSpan(generate(call), `${name}.${operation}`, handlerSpanOptions(span)),
+        operation === false
+          ? generate(call)
+          : Stream.withSpan(generate(call), `${name}.${operation}`, handlerSpanOptions(span)),
         services
       )
     return streamHandler(iterate, readsNotes)(asked, run)

@@ -21,14 +21,19 @@ describe("the planner's input", () => {
     [{ dimensions: ["bytes", "cpu"] }, "no shard's load has 2 numbers"],
     [{ dimensions: "bytes" }, 'dimensions is "bytes": it must be a list'],
     [{ nodes: ["a"] }, 'nodes[0] is "a": it must be an object'],
-    [{ nodes: [{ name: "a" }] }, "nodes[0] has no id"],
+    [{ nodes: [{}] }, "nodes[0] has no id"],
+    [withNode({ zone: "x" }), 'nodes[0] has the unknown field "zone"'],
+    [withNode({ status: "dead" }), "Did you mean condition?"],
+    [withShard({ wantd: 2 }), "Did you mean wanted?"],
+    [{ tenants: [{ shards: [0], require: ["ssd"] }] }, "Did you mean requires?"],
+    [{ pin: [] }, 'the input has the unknown field "pin"'],
     [withNode({ domains: "rack-1" }), 'domains of a is "rack-1": it must be a list'],
     [withNode({ limit: 100 }), "limit of a is 100: it must be a list"],
     [withNode({ capacity: ["8"] }), 'capacity of a has "8": it must be a finite number'],
     [withNode({ capacity: [Infinity] }), "capacity of a has Infinity"],
     [{ amounts: 5 }, "amounts is 5: it must be a list"],
     [{ pins: { 0: "a" } }, 'pins is {"0":"a"}: it must be a list'],
-    [{ pending: [{ shard: 0, target: "b" }] }, "pending[0] has no to"],
+    [{ pending: [{ shard: 0 }] }, "pending[0] has no to"],
     [{ tenants: [{ shards: [0], requires: "ssd" }] }, 'requires of tenant 0 is "ssd"']
   ])("is refused with %j", (fields, message) => {
     assert.throws(() => planShards(makeSnapshot({ ...input, ...fields })), message)

@@ -14,8 +14,9 @@ import { bare, BareShards } from "../../support/BareShards.ts"
 import { ownerAndCaller } from "../../support/ownerAndCaller.ts"
 import { contentsOf, schemaAndValue } from "../../support/schemasAndValues.ts"
 
-const kindOf = (request, reply = request) =>
+const kindOf = (request, reply = request, options = {}) =>
   ShardKind.make({
+    ...options,
     name: "echo",
     shards: 1,
     request,
@@ -130,10 +131,10 @@ describe("a message of a kind", () => {
     })
   )
 
-  it.effect("reaches an owner whose schema lacks one of its fields", () =>
+  it.effect("reaches an owner that ignores a field which its schema lacks", () =>
     Effect.gen(function* () {
       const Newer = kindOf(Schema.Struct({ added: Schema.Option(Schema.Duration), ...Update.fields }), Update)
-      const Older = kindOf(Update)
+      const Older = kindOf(Update, Update, { onExcessProperty: "ignore" })
       const run = yield* ownerAndCaller(Older.layer(serving(Older, (question) => question)), Newer.layer())
       const replies = yield* run(exchanges(Newer, { added: Option.none(), ...update }))
       assert.deepStrictEqual(contentsOf(replies), contentsOf([update, update, update]))

@@ -53,11 +53,11 @@ describe("a store that forgets", () => {
 
   it("is restored from before the cluster was sealed: it stays sealed, and a new process gets shards", async () => {
     const { runs, sql, start } = hostsHere()
-    const first = await start("a", { sealed: false })
+    const first = await start("a", { plaintext: true })
     await first.ready()
     sql("CREATE TABLE backup AS SELECT * FROM coterie_lease")
     await first.stop()
-    const b = await start("b", { sealed: true })
+    const b = await start("b")
     await b.ready()
     sql("DELETE FROM coterie_lease")
     sql("INSERT INTO coterie_lease SELECT * FROM backup")
@@ -85,47 +85,47 @@ describe("sealing", () => {
     assert.isFalse(await admitsStranger(a))
   })
 
-  it("leaves a cluster of the last release unsealed, and seals it by the steps of upgrading.md", async () => {
-    const { folder, runs, sql, start, warnings } = hostsHere()
+  it("leaves a cluster unencrypted until a process starts without plaintext", async () => {
+    const { folder, runs, sql, start } = hostsHere()
     await lead({ store: `sqlite:${join(folder, "app.db")}`, signal: new AbortController().signal }, () => {})
     sql("INSERT INTO coterie_lease VALUES('rooms#leaders', 'old@127.0.0.1:4000#k3', 7, 1, 1)")
-    const a = await start("a")
-    const b = await start("b")
+    const a = await start("a", { plaintext: true })
+    const b = await start("b", { plaintext: true })
     await until(() => runs("a") === 2 && runs("b") === 2)
     await a.ready()
     assert.isAbove(a.ownerOf("key")?.token ?? 0, 8 * 2 ** 20)
     assert.isTrue(await admitsStranger(a))
-    assert.isTrue(warnings.some((warning) => warning.includes("set sealed: true")))
 
     await b.stop()
-    const sealing = await start("b", { sealed: true })
+    const sealing = await start("b")
     await until(() => runs("a") === 2 && runs("b") === 2)
     await sealing.ready()
     assert.deepStrictEqual(await answersOf(sealing), new Set(["rooms at a", "rooms at b"]))
     assert.isFalse(await admitsStranger(a))
 
     await Promise.all([a.stop(), sealing.stop()])
-    const again = await start("a", { sealed: false })
+    const again = await start("a", { plaintext: true })
     await again.ready()
     assert.isFalse(await admitsStranger(again))
   })
 
-  it("seals peers by the steps of upgrading.md, and keeps a peer without the secret out meanwhile", async () => {
+  it("adds a secret to peers in two rolling deploys, during which every process runs shards", async () => {
     const { runs, start } = hostsHere()
     const peers = await peersOf()
-    const sealed = { peers, secret: "a secret of the right length" }
-    const [a, b, c] = await Promise.all(["a", "b", "c"].map((self) => start(self, { peers })))
-    await a.ready()
-    await a.stop()
-    const first = await start("a", sealed)
-    await b.stop()
-    await start("b", sealed)
-    await first.ready()
-    assert.strictEqual(runs("a") + runs("b"), 4)
-    assert.strictEqual(runs("c"), 0)
-    await c.stop()
-    await start("c", sealed)
-    await until(() => runs("c") > 0)
+    const secret = "a secret of the right length"
+    const ids = ["a", "b", "c"]
+    const hosts = await Promise.all(ids.map((self) => start(self, { peers, secret: undefined, plaintext: true })))
+    await hosts[0].ready()
+    for (const trust of [{ secret, plaintext: true }, { secret }])
+      for (const [index, self] of ids.entries()) {
+        await hosts[index].stop()
+        hosts[index] = await start(self, { peers, ...trust })
+        await until(() => ids.every((id) => runs(id) > 0))
+        assert.sameMembers(
+          [...(await answersOf(hosts[index]))],
+          ids.map((id) => `rooms at ${id}`)
+        )
+      }
   })
 })
 
@@ -161,7 +161,7 @@ describe("ports", () => {
     assert.includeMembers([...(await answersOf(jobs))], ["jobs at b"])
     assert.match(
       await start("a", { peers: options.peers, name: "third" }).then(String, String),
-      /secret must be the same/
+      /secret and plaintext must be the same/
     )
   })
 
@@ -202,7 +202,7 @@ describe("lead and runShards with one name and store", () => {
 it.each([
   [{ secret: "a secret of the right length" }, "secret is for peers"],
   [{ store: "kubernetes:", host: "127.0.0.1" }, "secret is needed with kubernetes:"],
-  [{ store: "kubernetes:", secret: "a secret of the right length", sealed: false }, "sealed cannot be false"],
+  [{ store: "kubernetes:", secret: "a secret of the right length", plaintext: true }, "plaintext cannot be set"],
   [{ advertise: "example.org" }, "advertise must be an IP address"],
   [{ port: 70_000 }, "port must be"]
 ])("refuses %j", async (options, sentence) => {

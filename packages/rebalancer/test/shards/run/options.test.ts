@@ -1,8 +1,3 @@
-import { mkdtemp, rm } from "node:fs/promises"
-import { tmpdir } from "node:os"
-import { join } from "node:path"
-
-import { freePorts } from "@coterie/tools-engines"
 import { assert, it } from "@effect/vitest"
 import { vi } from "vitest"
 
@@ -14,14 +9,11 @@ it("a misspelt option is refused by name, beside the right ones", async () => {
     ({ stop }) => stop(),
     String
   )
-  assert.match(
-    refusal ?? "",
-    /runShards: capacty is not an option; the options are advertise, backpressureCpu, capacity, /
-  )
+  assert.match(refusal ?? "", /runShards: capacty is not an option; the options are .*\. Did you mean capacity\?/)
 })
 
 it("an option that is undefined is unset", async () => {
-  const names = "peers self stateFile lease storeOutage previousShards host port advertise sealed secret ops probes"
+  const names = "peers self stateFile lease storeOutage previousShards host port advertise plaintext secret ops probes"
     .concat(" capacity load backpressureCpu expect standbys zone warmUp loadsAtOnce state run schema logger")
     .split(" ")
   const unset = Object.fromEntries(names.map((name) => [name, undefined]))
@@ -37,24 +29,12 @@ it("an option that is undefined is unset", async () => {
   assert.isUndefined(await shards.stop())
 })
 
-it("an option that only the other kind of place uses gets a warning", async () => {
-  const log = vi.spyOn(console, "log").mockReturnValue()
-  const folder = await mkdtemp(join(tmpdir(), "coterie-options-"))
-  try {
-    const ports = await freePorts(3)
-    const peers = Object.fromEntries(ports.map((port, index) => [`p${index}`, `http://127.0.0.1:${port}`]))
-    const common = {
-      name: "rooms",
-      shards: 4,
-      handOver: 100,
-      stateFile: join(folder, "state"),
-      signal: new AbortController().signal
-    }
-    for (const place of [{ store: "sqlite::memory:" }, { peers, self: "p0", host: "127.0.0.1" }])
-      await (await runShards({ ...common, ...place })).stop()
-    assert.match(log.mock.calls.flat().join(" "), /ignores stateFile[^]*ignores host/)
-  } finally {
-    log.mockRestore()
-    await rm(folder, { recursive: true })
-  }
+const peers = { a: "http://127.0.0.1:1", b: "http://127.0.0.1:2", c: "http://127.0.0.1:3" }
+
+it.each([
+  [{ store: "sqlite::memory:", stateFile: "state" }, "stateFile is for peers"],
+  [{ peers, self: "a", stateFile: "state", plaintext: true, host: "127.0.0.1" }, "host is for a store"],
+  [{ peers, self: "a", stateFile: "state" }, "secret is needed with peers"]
+])("refuses %j", async (place, expected) => {
+  assert.include(await runShards({ name: "rooms", shards: 4, ...place }).then(String, String), expected)
 })

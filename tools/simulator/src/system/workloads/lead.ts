@@ -53,6 +53,7 @@ const workload = (isOperated: boolean): Workload<typeof Api> => ({
       main: (process, api) => {
         const options = {
           ...optionsOf(process),
+          ...(leaseName === undefined && { plaintext: true }),
           lease: operations?.leaseMillis ?? leaseMillis,
           handOver: handOverMillis
         }

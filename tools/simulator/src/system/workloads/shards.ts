@@ -122,7 +122,7 @@ const drawSettings = ({ random }: World, hasStore: boolean) => {
       lease: leaseMillis,
       handOver: handOverMillis,
       standbys,
-      ...(hasStore ? atStore : { secret: random.pick([undefined, "a secret of the simulator"]) })
+      ...(hasStore ? atStore : random.pick([{ plaintext: true }, { secret: "a secret of the simulator" }]))
     }
   }
 }

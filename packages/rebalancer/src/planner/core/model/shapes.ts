@@ -2,6 +2,7 @@
  * Checks that a snapshot's fields have the shapes that their types promise: it may come from JSON, or from a program
  * without types.
  */
+import { nearestWord } from "@coterie/membership/internal/nearestWord"
 
 type Fields = Readonly<Record<string, unknown>>
 type Fault = string | undefined
@@ -92,12 +93,59 @@ export const findInputFault = (input: unknown): Fault => {
   if (!isObject(input)) return wrong("the input", input, whole)
   const width = isList(input["dimensions"]) ? input["dimensions"].length : 0
   return (
+    findUnknownField(input) ??
     findSharedFault(input) ??
     findEntryFault("shards", input["shards"], '{ replicas: ["a"], load: [5] }', (shard, id) =>
       findShardShapeFault(shard, id, width)
     ) ??
     findMissingDimension(input["shards"], width)
   )
+}
+
+/** The fields of each list's entries. */
+const entryFields = {
+  nodes: ["id", "condition", "capacity", "limit", "domains", "attributes", "cpu"],
+  shards: ["name", "replicas", "wanted", "load", "followerLoad", "size"],
+  pins: ["shard", "node"],
+  tenants: ["shards", "requires", "forbids", "perNodeMax", "nodesMax", "spread"],
+  pending: ["shard", "from", "to"]
+}
+const inputFields = ["dimensions", ...Object.keys(entryFields), "resting", "amounts", "prefersRuns"]
+
+/** What inventories call our fields. */
+const synonyms = {
+  domains: /zone|rack|region|^az$|^dc$|datacent/i,
+  condition: /stat(e|us)|health|alive/i,
+  attributes: /labels|tags/i,
+  wanted: /replication|^rf$|copies/i
+}
+
+/** A plan that ignored `status` would use a dead node. */
+const findUnknownField = (input: Fields): Fault => {
+  const stray = findStray(input, inputFields)
+  if (stray !== undefined) return `the input ${stray}`
+  for (const [name, known] of Object.entries(entryFields)) {
+    const list = input[name]
+    if (!isList(list)) continue
+    for (let index = 0; index < list.length; index++) {
+      const fault = findStray(list[index], known)
+      if (fault !== undefined) return `${name}[${index}] ${fault}`
+    }
+  }
+  return undefined
+}
+
+const findStray = (entry: unknown, known: ReadonlyArray<string>): Fault => {
+  if (!isObject(entry)) return undefined
+  for (const name in entry) {
+    if (known.includes(name) || entry[name] === undefined) continue
+    const nearest =
+      nearestWord(name, known) ??
+      Object.entries(synonyms).find(([field, other]) => known.includes(field) && other.test(name))?.[0]
+    const hint = nearest === undefined ? "" : `. Did you mean ${nearest}?`
+    return `has the unknown field ${show(name)}: it may have ${known.join(", ")}${hint}`
+  }
+  return undefined
 }
 
 /** Without any load in one of the dimensions, no node could give or take a shard. */

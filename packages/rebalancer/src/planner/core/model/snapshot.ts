@@ -196,8 +196,8 @@ export interface SnapshotInput extends Pick<ClusterSnapshot, "amounts" | "dimens
 
 /**
  * Builds a snapshot from objects. A copy on a node that is not listed counts as one on a removed node. Throws a
- * `RangeError` for a field of the wrong shape, for a name that no shard has, and for a `wanted` that is not a whole
- * number from 1 to 1,000.
+ * `RangeError` for a field that is unknown or has the wrong shape, for a name that no shard has, and for a `wanted`
+ * that is not a whole number from 1 to 1,000.
  */
 export const makeSnapshot = (input: SnapshotInput): ClusterSnapshot => {
   const fault = findInputFault(input)

@@ -13,7 +13,7 @@ import type { ShardKindOptions } from "../Messages.ts"
 /** Options of `ShardKind.make` for a kind with methods. */
 export interface EntityKindOptions<Name extends string, Rpcs extends Rpc.Any, ReadRequest, ReadReply> extends Pick<
   ShardKindOptions<Name, never, never, never, never, never, ReadRequest, ReadReply>,
-  "name" | "shards" | "read"
+  "name" | "shards" | "read" | "onExcessProperty"
 > {
   /** The methods, each with its own payload, reply and errors. Their schemas must be synchronous, and need no services. */
   readonly rpcs: RpcGroup.RpcGroup<Rpcs> & ([Rpc.Services<Rpcs>] extends [never] ? unknown : "schemas without services")

@@ -19,7 +19,10 @@ interface Invoke<R = never> {
 
 const invokeAt = (shards: ShardsService): Invoke => ({
   call: (method, key, request, options) => {
-    const named: NamedCall = { timeout: options?.timeout, spanName: `${shards.name}.${method.name}` }
+    const named: NamedCall = {
+      timeout: options?.timeout,
+      spanName: method.isTraced.client && `${shards.name}.${method.name}`
+    }
     return callWith(shards, method, { key, request, options: named })
   },
   subscribe: (method, key, request, options) => subscribeWith(shards, method, { key, request, options })

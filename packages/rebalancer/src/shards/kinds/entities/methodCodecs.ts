@@ -1,15 +1,17 @@
 /** How the methods of an `RpcGroup` travel. A request is `{ type, payload }`, without `payload` if that is void. */
-import { Schema, SchemaAST } from "effect"
+import { Context, Schema, SchemaAST } from "effect"
 import type { RpcGroup, Rpc } from "effect/rpc"
 
 import { errorCodec } from "../errorCodec.ts"
-import { messageCodec } from "../messageCodec.ts"
+import { messageCodec, requestCodec } from "../messageCodec.ts"
 import type { ExchangeCodecs } from "../Messages.ts"
 
 /** One method. Its `request` encodes a payload, and decodes to a `MethodRequest`. */
 export interface Method extends ExchangeCodecs {
   readonly name: string
   readonly isStream: boolean
+  /** Whether its caller and its owner make a span. */
+  readonly isTraced: { readonly client: boolean; readonly server: boolean }
 }
 
 export interface MethodRequest {
@@ -30,17 +32,32 @@ export interface AnyRpc extends Rpc.Any {
 
 export type AnyRpcGroup = Pick<RpcGroup.RpcGroup<AnyRpc>, "requests" | "annotations">
 
-export const methodsOf = (group: AnyRpcGroup): ReadonlyArray<Method> => Array.from(group.requests.values(), methodOf)
+/** The annotations of `Rpc` that a method obeys. They go by their keys, so that a kind loads none of `effect/rpc`. */
+export const obeyed = {
+  parseOptions: Context.Service<SchemaAST.ParseOptions>("effect/rpc/Rpc/ParseOptions"),
+  tracing: Context.Service<string>("effect/rpc/Rpc/TracingEnabled")
+}
 
-const methodOf = ({ _tag: type, errorSchema, payloadSchema, successSchema }: AnyRpc): Method => {
+/** `defaults` apply unless a method's annotation says otherwise. */
+export const methodsOf = (group: AnyRpcGroup, defaults: SchemaAST.ParseOptions): ReadonlyArray<Method> =>
+  Array.from(group.requests.values(), (rpc) => methodOf(rpc, defaults))
+
+const methodOf = (rpc: AnyRpc, defaults: SchemaAST.ParseOptions): Method => {
+  const { _tag: type, annotations, errorSchema, payloadSchema, successSchema } = rpc
+  const options = { ...defaults, ...Context.getOrUndefined(annotations, obeyed.parseOptions) }
+  const tracing = Context.getOrUndefined(annotations, obeyed.tracing) ?? "both"
   const isVoid = SchemaAST.isVoid(payloadSchema.ast)
   const head = { type: Schema.Literal(type) }
-  const request = messageCodec(isVoid ? Schema.Struct(head) : Schema.Struct({ ...head, payload: payloadSchema }))
+  const request = requestCodec(
+    isVoid ? Schema.Struct(head) : Schema.Struct({ ...head, payload: payloadSchema }),
+    options
+  )
   const isStream = "~effect/rpc/RpcSchema/StreamSchema" in successSchema
   const { error = Schema.Never, success = successSchema } = isStream ? successSchema : {}
   const method: Method = {
     name: type,
     isStream,
+    isTraced: { client: ["both", "client"].includes(tracing), server: ["both", "server"].includes(tracing) },
     request: {
       // As Effect's own client does, `make` fills in defaults and constructs a class.
       encode: (payload) => request.encode(isVoid ? { type } : { type, payload: payloadSchema.make(payload) }),
@@ -50,8 +67,8 @@ const methodOf = ({ _tag: type, errorSchema, payloadSchema, successSchema }: Any
         return { method, payload }
       }
     },
-    reply: messageCodec(success),
-    error: errorCodec(isStream ? Schema.Union([error, errorSchema]) : errorSchema)
+    reply: messageCodec(success, options),
+    error: errorCodec(isStream ? Schema.Union([error, errorSchema]) : errorSchema, options)
   }
   return method
 }

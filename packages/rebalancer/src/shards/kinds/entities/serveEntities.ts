@@ -1,6 +1,6 @@
 /** The owner's side of a kind with `rpcs`: it runs each call and each stream at the entity of its key. */
 import { type Alarm, makeAlarm } from "@coterie/membership/internal/alarm"
-import { checkLayerOptions, duration, timeProblem } from "@coterie/membership/internal/options"
+import { checkOptions, duration, timeProblem } from "@coterie/membership/internal/options"
 import { Cause, Clock, Context, Duration, Effect, Function, Predicate, Schema, type Scope, Stream } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
 
@@ -42,7 +42,7 @@ const serveEntities = Effect.fnUntraced(function* (
   build: Build,
   options: EntityOptions = {}
 ) {
-  const { idle } = yield* checkLayerOptions("entities", Options, options)
+  const { idle } = yield* checkOptions("entities", Options, options)
   const requests = yield* RequestHandler
   if (served.has(requests)) return yield* Effect.die(new Error("entities was called twice in the run of one shard"))
   const services = withoutSpan(yield* Effect.context())
@@ -113,7 +113,7 @@ const startCall =
     const interrupt = effectHandler(
       () => encodeOutcome(handle, method),
       services,
-      method.name
+      method.isTraced.server && method.name
     )(asked, {
       ...run,
       answer: (value) => end(() => run.answer(value)),
@@ -192,6 +192,11 @@ const startStream =
         return entity.state === "closing" && entity.users > 0
       }
     }
-    const close = effectStreamHandler(generate, Context.add(services, HeldKey, held), true, method.name)(asked, own)
+    const close = effectStreamHandler(
+      generate,
+      Context.add(services, HeldKey, held),
+      true,
+      method.isTraced.server && method.name
+    )(asked, own)
     return close
   }

@@ -1,7 +1,7 @@
 /** A rule's page, for the terminal and for the manual. */
 import type { RuleInfo } from "@coterie/election/rules"
+import { nearestWord } from "@coterie/membership/internal/nearestWord"
 
-import { nearestWord } from "../../../../core/nearestWord.ts"
 import { wrapWords } from "../../../../core/wrapWords.ts"
 
 /** The rule with this code, in any case. Failing that, the rules whose code contains the text. */
