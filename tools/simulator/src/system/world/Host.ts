@@ -56,7 +56,8 @@ export class Host {
     this.isOn = false
     this.powerCuts++
     this.disk.losePower()
-    this.#timeline.after(millis, () => (this.isOn = true))
+    // A process that started during a suspension would have a clock that stands still.
+    this.#timeline.after(millis, () => (this.isOn = this.#asleepAtMillis === undefined))
   }
 
   /** Stops the monotonic clock and the kernel. Pause the machine's processes for as long. */
