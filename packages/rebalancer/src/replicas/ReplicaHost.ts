@@ -65,6 +65,8 @@ export interface GroupFounder {
       readonly profile: string
       readonly version: string
       readonly joins: { readonly from?: string | undefined; readonly before?: string | undefined }
+      /** Why a power cut could lose the acknowledged writes of its replicas here. Coterie then creates no such group. */
+      readonly powerCutRisk?: string | undefined
     }>
   >
   /**
@@ -98,6 +100,8 @@ export interface GroupPort extends Pick<Replica, "group" | "name"> {
   readonly action: "open" | "keep" | "drain"
   /** With `drain`: a port that was open opens again after this many ms, even if the agent has died. */
   readonly reopenAfterMillis?: number | undefined
+  /** With `open`: the replica has named no leader. Keep the port closed if its process could serve very old data. */
+  readonly lacksLeader?: boolean | undefined
 }
 
 /** Serves each group at one port, which is the same on every node. */
@@ -366,8 +370,15 @@ export class ReplicaHost extends Context.Service<
      */
     diskFaults?(): Promise<{
       readonly isHung: boolean
+      /** For how long the disk has kept a write waiting, or 0 if that is less than a second. */
+      readonly waitMillis?: number | undefined
       readonly timesFull: number
       readonly damaged?: ReadonlyArray<Pick<Replica, "group" | "name"> & { readonly reason: string }> | undefined
     }>
+    /**
+     * Suspends these replicas' processes, and lets them continue once the disk responds, even if the agent has ended.
+     * Coterie calls it for leaders that others can replace, when `waitMillis` has reached 3 s.
+     */
+    suspendWhileHung?(replicas: ReadonlyArray<Replica>): Promise<void>
   }
 >()("@coterie/rebalancer/ReplicaHost") {}

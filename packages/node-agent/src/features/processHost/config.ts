@@ -99,6 +99,10 @@ const Profile = section({
     Switch,
     "Starts `program` even if its version does not fit a replica or its group. Default: `false`."
   ),
+  acceptPowerCutLoss: optional(
+    Switch,
+    "Allows groups on a node where a power cut can lose their acknowledged writes. Default: `false`."
+  ),
   requireLeader: optional(
     Switch,
     "Closes a group's port on this node while its replica here has no leader, after 10 s. Default: `false`."
@@ -124,7 +128,7 @@ export const hostSections = {
     host: optional(host, "Runs replicas as processes on this node."),
     profiles: optional(
       Schema.Record(Schema.String, Profile),
-      "How replicas are run, by the name of the profile: `program`, `flags`, `restoreProgram`, `skipVersionCheck`, `requireLeader`, `confine`, `confinePaths`, `backup` and `defragment`. Default: one profile, `default`, without flags."
+      "How replicas are run, by the name of the profile: `program`, `flags`, `restoreProgram`, `skipVersionCheck`, `acceptPowerCutLoss`, `requireLeader`, `confine`, `confinePaths`, `backup` and `defragment`. Default: one profile, `default`, without flags."
     )
   }
 }

@@ -1,5 +1,4 @@
 /** Starts the feature `processHost`. */
-import { statfs } from "node:fs/promises"
 import { resolve } from "node:path"
 
 import { applyRules } from "@coterie/election/rules"
@@ -29,6 +28,8 @@ import { dataDisk } from "./directory/dataDisk.ts"
 import { followDirectory } from "./directory/followDirectory.ts"
 import { tendDisk } from "./directory/tendDisk.ts"
 import { watchSpace } from "./directory/watchSpace.ts"
+import { fileSystemOf } from "./durability/fileSystem.ts"
+import { foreseenRisk } from "./durability/snapshotGuard.ts"
 import { openExpiryClock } from "./expiryClock.ts"
 import { type GroupPorts, groupPorts } from "./forwarder/groupPorts.ts"
 import { reservedPorts } from "./forwarder/reservedPorts.ts"
@@ -38,7 +39,7 @@ import { serveDisks } from "./handlers.ts"
 import { type Hosted, hostedReplicas, type HostedReplicas } from "./hostedReplicas.ts"
 import { diskOf, makeCpuMeter } from "./measure.ts"
 import { differsFromStart } from "./outdated.ts"
-import { isSuspended, memoryOf } from "./processes.ts"
+import { isSuspended, memoryOf, suspendUntilWritten } from "./processes.ts"
 import { makeProfiles, profileNameOf, type Runnable } from "./profiles.ts"
 import { purgeRemoved } from "./removedReplicas.ts"
 import type { HostParts, ReplicaHome } from "./replicaHome.ts"
@@ -68,7 +69,7 @@ export const hostLayer = (config: HostConfig) =>
       yield* reportFindings(owner.node, parts, replicas, clones.known)
       yield* tendDisk(parts, replicas)
       const space = yield* watchSpace(parts, replicas, yield* openStateFolder(config))
-      const diskFaults = async () => ({ isHung: parts.disk.hangs(), ...space() })
+      const diskFaults = async () => ({ isHung: parts.disk.hangs(), waitMillis: parts.disk.waitMillis(), ...space() })
       const run = yield* FiberSet.makeRuntimePromise()
       const backups = yield* localBackups({ ...parts, owner, replicas }, yield* openStateFolder(config), run)
       const checkRestart = yield* makeCheckRestart(parts)
@@ -194,6 +195,7 @@ const replicaHost = (
           replicas.destroy(replica, how?.isReplaced === true)
         )
       ),
+    ...(engine.leadsOnHungDisk === true && { suspendWhileHung: (some) => run(suspend(parts, replicas, some)) }),
     cpu: async () => cpu(),
     disk: () => run(Effect.andThen(parts.disk.requireWritable, diskOf(keys.directory))),
     purge: (group) => run(Effect.andThen(parts.disk.requireOpen, purgeRemoved(keys, group))),
@@ -201,7 +203,7 @@ const replicaHost = (
     tenants: tenantHost(parts, replicas, files, run),
     founder: {
       profiles: () => run(profiles.names),
-      programs: () => run(profiles.programs),
+      programs: () => run(programsOf(parts)),
       allowStarts: parts.gate.open,
       resume: (replica) => run(Effect.flatMap(known(replica), (one) => one.exclusively(one.home.enable))),
       found: (replica, source) =>
@@ -223,6 +225,23 @@ const replicaHost = (
     }
   }
 }
+
+const programsOf = Effect.fnUntraced(function* ({ disk, engine, keys, profiles }: HostParts) {
+  return yield* Effect.forEach(yield* profiles.programs, (program) =>
+    profiles.current().get(program.profile)?.acceptPowerCutLoss === true || disk.hangs()
+      ? Effect.succeed(program)
+      : Effect.map(foreseenRisk(engine, keys.directory, program.version), (powerCutRisk) => ({
+          ...program,
+          ...(powerCutRisk !== undefined && { powerCutRisk })
+        }))
+  )
+})
+
+const suspend = ({ keys }: HostParts, replicas: HostedReplicas, some: ReadonlyArray<Replica>) =>
+  suspendUntilWritten(
+    some.map((one) => replicas.find(one)?.home.record().process),
+    keys.directory
+  )
 
 const listAll = Effect.fnUntraced(function* (parts: HostParts, replicas: HostedReplicas) {
   const profileOf = yield* parts.profiles.forPass
@@ -258,7 +277,7 @@ const listed = Effect.fnUntraced(function* (
     }),
     databaseBytes: yield* databaseBytes,
     memoryBytes: isRunning ? memoryOf(record.process) : undefined,
-    powerCutRisk: powerCutRisk(),
+    powerCutRisk: profile?.acceptPowerCutLoss === true ? undefined : powerCutRisk(),
     exits: yield* exits,
     version: record.engineVersion,
     versionProblem: isOutdated
@@ -287,9 +306,6 @@ const processOf = Effect.fnUntraced(function* ({ engine }: HostParts, home: Repl
   }
 })
 
-/** The magic numbers of tmpfs and ramfs. */
-const inMemory = new Set([0x01_02_19_94, 0x85_84_58_f6])
-
 /** Warns of a setup that works now, but would fail at the next start or boot. */
 const warnOfMachine = Effect.fnUntraced(
   function* ({ disk, keys }: HostParts, stateDirectory: string) {
@@ -297,7 +313,7 @@ const warnOfMachine = Effect.fnUntraced(
     if (!(yield* Effect.isSuccess(disk.requireOpen))) return
     yield* warnOfRoot(keys.directory)
     for (const directory of [keys.directory, stateDirectory])
-      if (inMemory.has((yield* Effect.tryPromise(() => statfs(directory))).type))
+      if ((yield* fileSystemOf(directory)) === "memory")
         yield* Effect.logWarning(`${directory} is in memory, so a reboot deletes it; choose a directory on a disk`, {
           event: "replicas.memory_disk"
         })

@@ -12,7 +12,7 @@ import { Effect, Schema } from "effect"
 
 import { codeOf, ifMissing } from "../../runtime/engines/attempt.ts"
 import { Failed, Refused, type ReplicaFailure, tryTo } from "../../runtime/replicaFailure.ts"
-import { refusesWrites } from "./directory/writeProbe.ts"
+import { probeScript, refusesWrites } from "./directory/writeProbe.ts"
 
 /** `birth` says when the process began, and in which boot of the machine. */
 export const ProcessId = Schema.Struct({
@@ -192,6 +192,26 @@ export const runsOnFailedDisk = (id: ProcessId | undefined): Effect.Effect<boole
 /** As after SIGSTOP. */
 export const isSuspended = (id: ProcessId | undefined): Effect.Effect<boolean> =>
   inspect(id, async () => /\) T [^)]*$/.test(readProc(`${id?.pid}/stat`)))
+
+const suspension = `trap '' HUP INT TERM; kill -s STOP -- $2; ${probeScript}; kill -s CONT -- $2`
+
+/**
+ * Suspends the processes until the disk of the directory has taken a write. A shell of its own sends both signals, so
+ * the processes continue even if the agent has ended by then.
+ */
+export const suspendUntilWritten = Effect.fnUntraced(function* (
+  ids: ReadonlyArray<ProcessId | undefined>,
+  directory: string
+) {
+  const groups = (yield* Effect.filter(ids, isAlive)).flatMap((id) => (id ? -(id.leader ?? id.pid) : []))
+  if (groups.length === 0) return
+  yield* tryTo("suspend a replica", () => {
+    const args = ["-c", suspension, "sh", directory, groups.join(" ")]
+    const child = spawn("/bin/sh", args, { cwd: "/", detached: true, stdio: "ignore" })
+    child.unref()
+    return once(child, "spawn")
+  })
+})
 
 /** The resident memory in bytes. Undefined outside Linux. */
 export const memoryOf = (id: ProcessId | undefined): number | undefined => {

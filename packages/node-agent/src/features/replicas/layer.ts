@@ -37,6 +37,7 @@ import { deadMachinesIn } from "./findings/core/machineDown.ts"
 import { noCoordinator, replicasRules } from "./findings/core/rules.ts"
 import { replicasStatus } from "./findings/status.ts"
 import { makeInspector } from "./health/Inspector.ts"
+import { suspendHungLeaders } from "./health/suspendHungLeaders.ts"
 import { watchDamage } from "./health/watchDamage.ts"
 import { watchStalls } from "./health/watchStalls.ts"
 import type { ReplicaRequest } from "./model/coordinatorCalls.ts"
@@ -137,6 +138,7 @@ const startNode = Effect.fnUntraced(function* (config: ReplicasConfig, settings:
     notice: (reading) => Effect.forEach(watchers, (notice) => notice(reading), { discard: true })
   })
   yield* deposeDamaged(node, calls)
+  yield* suspendHungLeaders(node, calls)
   return { calls, measureAt, node, nodes, reports, withPortClosed }
 })
 

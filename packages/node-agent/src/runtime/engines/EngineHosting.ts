@@ -108,6 +108,8 @@ export interface CountedSize {
 export interface UnsyncedSnapshots {
   /** Their directory, below the data directory. */
   readonly directory: string
+  /** The engine writes part of a snapshot to a file in the data directory first, whose name begins with this. */
+  readonly draftPrefix: string
   /** Why a power cut can lose writes even if that directory is synced, as a clause. */
   readonly otherRisk?: string | undefined
 }
@@ -140,6 +142,15 @@ export interface EngineProcesses {
   snapshotSince?(dataDirectory: string, millis: number): Effect.Effect<string | undefined, string>
   /** Undefined if this version syncs its snapshots. A backup may make the engine take one. */
   unsyncedSnapshots?(version: string | undefined): UnsyncedSnapshots | undefined
+  /**
+   * Finishes a snapshot that the replica's previous process was taking when it ended. The host calls it while a process
+   * runs, until it returns true.
+   */
+  completeSnapshot?(dataDirectory: string): Effect.Effect<boolean, string>
+  /** A leader whose disk hangs keeps sending heartbeats, so its followers elect no other. */
+  readonly leadsOnHungDisk?: boolean
+  /** A process serves its last snapshot, however old, until a leader tells it to apply its log. */
+  readonly startsFromSnapshot?: boolean
   /** Environment variables that would configure its programs. The host does not pass them on. */
   readonly ownVariables?: RegExp
   /** The disk space that a restore needs at its peak, as a multiple of the backup's size. */

@@ -24,6 +24,7 @@ import { type Access, askReplica, awaitResponse } from "../../askReplica.ts"
 import { entriesOf, isSet, listenerFor, pathIn, valueOf, without, withValue } from "../../replicaFlags.ts"
 import type { RqliteConfig } from "../config.ts"
 import { checkPages } from "./checkPages.ts"
+import { completeSnapshot } from "./completeSnapshot.ts"
 import { backupProblem, headerBytes } from "./core/backupProblem.ts"
 import { unsyncedSnapshots } from "./core/unsyncedSnapshots.ts"
 import { streamBackup } from "./streamBackup.ts"
@@ -39,6 +40,9 @@ export const rqliteProcesses = (login: () => RqliteConfig, key: string): EngineP
   },
   snapshotSince,
   unsyncedSnapshots,
+  completeSnapshot,
+  leadsOnHungDisk: true,
+  startsFromSnapshot: true,
   // A restore needs space for the backup, the database, and its snapshot.
   restoreSpace: 3,
   dataMarker: "raft.db",

@@ -23,7 +23,7 @@ interface Found {
 export type DataDisk = Effect.Success<ReturnType<typeof dataDisk>>
 
 export const dataDisk = Effect.fnUntraced(function* (directory: string) {
-  const { hangs, probeAfter, requireResponsive } = yield* writeProbe(directory)
+  const { hangs, probeAfter, requireResponsive, sync, waitMillis } = yield* writeProbe(directory)
   let opened: Found | ReplicaFailure = new DiskUnavailable({
     message: `${directory} has not been opened yet`
   })
@@ -51,12 +51,15 @@ export const dataDisk = Effect.fnUntraced(function* (directory: string) {
     bar: (why: ReplicaFailure): void => void (barred = why),
     requireUnbarred,
     hangs,
+    waitMillis,
     /** Comes before each write, so that nothing is created in the place of a missing disk. */
     requireOpen,
     /** The result of the last `requireOpen`, which `tendDisk` calls every few seconds. */
     wasOpen: () => wasOpen,
     /** A full disk passes, because the host must still be asked to delete replicas there. */
     requireWritable: probeAfter(requireOpen),
+    /** Ends once the device has taken a write. Only `tendDisk` calls it. */
+    probeDevice: Effect.andThen(probeAfter(requireOpen), sync),
     setOpen: (found: Found): void => void (opened = found),
     setClosed: (why: ReplicaFailure): void => void (opened = why)
   }

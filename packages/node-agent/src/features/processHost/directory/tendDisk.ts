@@ -1,4 +1,4 @@
-/** Ends the replicas that can store nothing, and deletes expired data. */
+/** Probes the device, ends the replicas that can store nothing, and deletes expired data. */
 import { join } from "node:path"
 
 import { Effect, Option, Schedule } from "effect"
@@ -14,6 +14,10 @@ import { replicaFiles } from "../replicaRecord.ts"
 export const tendDisk = Effect.fnUntraced(function* (parts: HostParts, replicas: HostedReplicas) {
   for (const work of [endFailed(parts, replicas), cleanUp(parts)])
     yield* Effect.forkScoped(Effect.repeat(work, Schedule.spaced("5 seconds")))
+  // Where a leader outlives its disk, the time between two probes adds to the pause of its group's writes.
+  const isUrgent = () => parts.engine.leadsOnHungDisk === true && replicas.all().length > 0
+  const pause = Effect.suspend(() => Effect.sleep(isUrgent() ? "1 second" : "5 seconds"))
+  yield* Effect.forkScoped(Effect.forever(Effect.andThen(pause, Effect.ignore(parts.disk.probeDevice))))
 })
 
 const cleanUp = Effect.fnUntraced(function* ({ disk, expiryTime, keys }: HostParts) {

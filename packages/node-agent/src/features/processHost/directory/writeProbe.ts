@@ -3,6 +3,7 @@ import { spawn } from "node:child_process"
 import { once } from "node:events"
 import { access, constants, stat, utimes } from "node:fs/promises"
 
+import { syncFolder } from "@coterie/membership/internal/replaceFile"
 import { Effect, Fiber, Latch, Semaphore } from "effect"
 
 import { codeOf } from "../../../runtime/engines/attempt.ts"
@@ -20,27 +21,37 @@ export const refusesWrites = (directory: string): Promise<boolean> =>
 /** Longer than a snapshot freezes a file system. */
 const hangSeconds = 30
 
-/** In steps, so that a stall of the agent itself does not count. */
-const seconds = (count: number) => Effect.repeat(Effect.sleep("1 second"), { times: count - 1 })
+/** A write that takes less than this is not late. */
+const graceMillis = 1000
+const stepMillis = 250
 
-/** The same write, by another process. It ends with that process, however the write has gone. */
+/** The probe for a shell, with the directory in `$1`. It ends once the device has taken the write, or has refused it. */
+export const probeScript = 'touch -c -r "$1" "$1"; sync "$1"'
+
 const writeElsewhere = (directory: string) =>
   Effect.ignore(
     tryTo(`write to ${directory}`, () => {
-      const child = spawn("touch", ["-c", "-r", directory, directory], { stdio: "ignore" })
+      const child = spawn("/bin/sh", ["-c", probeScript, "sh", directory], { stdio: "ignore" })
       child.unref()
       return once(child, "exit")
     })
   )
 
 /**
- * Another disk may be holding all of Node's threads for files, so a late probe proves nothing until another process
- * hangs too.
+ * Counts how long a write has been waiting, in steps, so that a stall of the agent itself does not count. Another disk
+ * may be holding all of Node's threads for files, so a late write proves nothing until another process waits too.
  */
-const untilHung = (directory: string) =>
-  Effect.raceFirst(Effect.as(writeElsewhere(directory), false), Effect.as(seconds(hangSeconds - 2), true)).pipe(
-    Effect.delay("2 seconds"),
-    Effect.repeat({ until: (hangs) => hangs })
+const countWait = (directory: string, note: (millis: number) => void) =>
+  Effect.gen(function* () {
+    for (let millis = graceMillis + stepMillis; ; millis += stepMillis) {
+      yield* Effect.sleep(stepMillis)
+      note(millis)
+    }
+  }).pipe(
+    Effect.raceFirst(writeElsewhere(directory)),
+    Effect.delay(graceMillis),
+    Effect.ensuring(Effect.sync(() => note(0))),
+    Effect.forever
   )
 
 /**
@@ -51,6 +62,8 @@ export const writeProbe = Effect.fnUntraced(function* (directory: string) {
   const turn = yield* Semaphore.make(1)
   const hung = yield* Latch.make()
   const scope = yield* Effect.scope
+  const waits = { write: 0, sync: 0 }
+  const waitMillis = () => Math.max(waits.write, waits.sync)
   const failure = Effect.fail(
     new DiskUnavailable({
       message: `the disk of ${directory} has not completed a write for ${hangSeconds} s`
@@ -60,21 +73,34 @@ export const writeProbe = Effect.fnUntraced(function* (directory: string) {
     await access(directory, constants.W_OK)
     if (await refusesWrites(directory)) throw new DiskUnavailable({ message: "its disk has failed, or is read-only" })
   })
-  const watched = (work: Effect.Effect<void, ReplicaFailure>) =>
-    work.pipe(
-      Effect.raceFirst(untilHung(directory).pipe(Effect.andThen(hung.open), Effect.andThen(Effect.never))),
-      Effect.ensuring(hung.close),
-      turn.withPermits(1)
+  const watched = (kind: keyof typeof waits, work: Effect.Effect<void, ReplicaFailure>) =>
+    Effect.raceFirst(
+      work,
+      countWait(directory, (millis) => {
+        waits[kind] = millis
+        if (waitMillis() >= 1000 * hangSeconds) hung.openUnsafe()
+        else hung.closeUnsafe()
+      })
     )
   const requireResponsive = Effect.suspend(() => (hung.isOpen() ? failure : Effect.void))
   return {
     hangs: (): boolean => hung.isOpen(),
+    /** How long the disk has kept a probe waiting. It is 0 for the first second. */
+    waitMillis,
     requireResponsive,
     /** The time runs during `first` too, because a read can hang just as well. */
     probeAfter: (first: Effect.Effect<void, ReplicaFailure>) =>
       requireResponsive.pipe(
-        Effect.andThen(Effect.forkIn(watched(Effect.andThen(first, write)), scope)),
+        Effect.andThen(Effect.forkIn(turn.withPermit(watched("write", Effect.andThen(first, write))), scope)),
         Effect.flatMap((writing) => Effect.raceFirst(Fiber.join(writing), Effect.andThen(hung.await, failure)))
-      )
+      ),
+    /**
+     * XFS takes the probe's write in memory, so only a sync shows that the device has stalled. One loop does that, and
+     * no other caller waits for a disk that is merely slow.
+     */
+    sync: watched(
+      "sync",
+      tryTo(`sync ${directory}`, () => syncFolder(directory))
+    )
   }
 })

@@ -11,7 +11,7 @@ import { Clock, Effect, Fiber, Semaphore } from "effect"
 import type { ReplicaFailure } from "../../../runtime/replicaFailure.ts"
 import { portRange } from "../core/ports.ts"
 import type { HostedReplicas } from "../hostedReplicas.ts"
-import { isAlive } from "../processes.ts"
+import { isAlive, type ProcessId } from "../processes.ts"
 import { dialAddress, type HostParts } from "../replicaHome.ts"
 import { keyOf, type ReplicaRecord } from "../replicaRecord.ts"
 import { controlForwarder } from "./controlForwarder.ts"
@@ -35,6 +35,8 @@ export const groupPorts = Effect.fnUntraced(function* (
   const scope = yield* Effect.scope
   const clock = yield* Clock.Clock
   const stopping = new Set<Replica>()
+  /** The processes whose ports have been open, so they have had a leader. */
+  const hasServed = new WeakSet<ProcessId>()
   /** Until it is known, a forwarder keeps the routes of the previous agent. */
   let wanted: ReadonlyArray<GroupPort> | undefined
   let states: ReadonlyArray<RouteState & Pick<GroupPort, "group" | "port">> = []
@@ -48,7 +50,10 @@ export const groupPorts = Effect.fnUntraced(function* (
     if (record?.process === undefined) return []
     const { host, isHostGuessed } = yield* addressOf(new URL(record.url).hostname.replace(/^\[|]$/g, ""))
     const isStopping = [...stopping].some((one) => keyOf(one) === keyOf(port))
-    const route = routeTo(record, host, isStopping ? { ...port, action: "close" } : port, parts)
+    const mayBeOld =
+      port.lacksLeader === true && parts.engine.startsFromSnapshot === true && !hasServed.has(record.process)
+    const action = mayBeOld && port.action === "open" ? "keep" : port.action
+    const route = routeTo(record, host, { ...port, action: isStopping ? "close" : action }, parts)
     return [{ group: port.group, process: record.process, route: { ...route, isHostGuessed, pid: record.process.pid } }]
   })
   const update = Effect.gen(function* () {
@@ -64,6 +69,7 @@ export const groupPorts = Effect.fnUntraced(function* (
     states = living.map(({ group, route }, index) =>
       Object.assign({ group, port: route.listen.port, isOpen: false }, replies[index])
     )
+    for (const [index, { process }] of living.entries()) if (replies[index]?.isOpen === true) hasServed.add(process)
   }).pipe(turn.withPermits(1))
   return {
     status: Effect.map(address, (host) => ({

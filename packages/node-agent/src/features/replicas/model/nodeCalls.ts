@@ -49,7 +49,8 @@ export const Programs = Schema.Array(
   Schema.Struct({
     profile: Schema.String,
     version: Schema.String,
-    joins: Schema.Struct({ from: Schema.optional(Schema.String), before: Schema.optional(Schema.String) })
+    joins: Schema.Struct({ from: Schema.optional(Schema.String), before: Schema.optional(Schema.String) }),
+    powerCutRisk: Text
   })
 )
 

@@ -79,6 +79,7 @@ const Cpu = Schema.UndefinedOr(Schema.Finite.check(Schema.isBetween({ minimum: 0
 
 const DiskFaults = Schema.Struct({
   isHung: Schema.Boolean,
+  waitMillis: lenient(Schema.Finite),
   timesFull: Schema.Finite,
   damaged: lenient(Schema.Array(Schema.Struct({ group: Schema.String, name: Schema.String, reason: Schema.String })))
 })
@@ -212,6 +213,10 @@ export const checkedHost = (host: ReplicaHost["Service"], settings: Settings) =>
     cpu: ask("cpu", Cpu, async () => host.cpu?.()),
     disk: attempt("disk", Schema.UndefinedOr(Disk), async () => host.disk?.()),
     diskFaults: host.diskFaults && ask("diskFaults", DiskFaults, async () => host.diskFaults?.()),
+    suspendWhileHung:
+      host.suspendWhileHung &&
+      ((replicas: ReadonlyArray<Replica>) =>
+        call("suspendWhileHung", async () => host.suspendWhileHung?.(replicas.map(only)))),
     prepare: (group: string, replica: string, spec?: typeof ReplicaSpec.Type) => {
       const same = { ...replicaFields, group: Schema.Literal(group), name: Schema.Literal(replica) }
       return ask("prepare", Schema.Struct(same), () => host.prepare(group, replica, spec), {

@@ -28,7 +28,8 @@ export const watchSymptoms = Effect.fnUntraced(function* (
   const leaderless = new Map<string, Leaderless>()
   const stalled = new Set<string>()
   const probes = yield* FiberMap.make<string>()
-  const disk = yield* followDisk(host)
+  const suspended = new Set<string>()
+  const disk = yield* followDisk(host, () => suspended.clear())
   const probe = Effect.fnUntraced(function* (replica: Named, known: Leaderless) {
     const said = yield* askForLeader(engine, replica)
     const now = yield* monotonicMillis
@@ -52,7 +53,7 @@ export const watchSymptoms = Effect.fnUntraced(function* (
   })
   return {
     disk,
-    areAbsent: () => leaderless.size === 0 && stalled.size === 0 && !disk().isHung,
+    areAbsent: () => leaderless.size === 0 && stalled.size === 0 && suspended.size === 0 && !disk().isHung,
     /** Follows a replica until it has a leader. */
     watch,
     /** Takes the verdict of `health/watchStalls.ts`. */
@@ -60,6 +61,8 @@ export const watchSymptoms = Effect.fnUntraced(function* (
       if (isStalled) stalled.add(keyOf(replica))
       else stalled.delete(keyOf(replica))
     },
+    /** Takes the verdict of `health/suspendHungLeaders.ts`, which holds until the disk has caught up. */
+    noteSuspension: (replica: Named): void => void suspended.add(keyOf(replica)),
     /** Asks it now. */
     askForLeader: Effect.fnUntraced(function* (replica: Named) {
       const said = yield* askForLeader(engine, replica)
@@ -70,8 +73,9 @@ export const watchSymptoms = Effect.fnUntraced(function* (
       const { hungUntil, said } = leaderless.get(keyOf(replica)) ?? {}
       const isLeaderless =
         said !== undefined && said.last - said.first >= isolationMillis(replica.electionTimeoutMillis)
+      const hasHungDisk = disk().isHung || suspended.has(keyOf(replica))
       return {
-        hang: disk().isHung ? "disk" : hungUntil === undefined ? undefined : "process",
+        hang: hasHungDisk ? "disk" : hungUntil === undefined ? undefined : "process",
         isIsolated: isLeaderless || stalled.has(keyOf(replica))
       }
     }
@@ -87,11 +91,14 @@ const askForLeader = (engine: OpenEngine, { group }: Named) =>
     Effect.timeoutOrElse({ duration: "1 second", orElse: () => Effect.undefined })
   )
 
-const followDisk = Effect.fnUntraced(function* ({ diskFaults }: CheckedHost) {
+const followDisk = Effect.fnUntraced(function* ({ diskFaults }: CheckedHost, whenInTime: () => void) {
   let faults: DiskFaults = { isHung: false, timesFull: 0 }
   if (diskFaults !== undefined)
     yield* diskFaults.pipe(
-      Effect.map((now) => (faults = now)),
+      Effect.map((now) => {
+        faults = now
+        if ((now.waitMillis ?? 0) === 0) whenInTime()
+      }),
       Effect.ignore,
       Effect.delay("1 second"),
       Effect.forever,

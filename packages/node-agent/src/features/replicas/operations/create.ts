@@ -28,6 +28,7 @@ import { replicaName } from "@coterie/rebalancer/replicas"
 import { Effect, Random } from "effect"
 
 import { messageOf } from "../../../runtime/engines/attempt.ts"
+import { powerCutRemedy } from "../findings/core/healthRules.ts"
 import type { CreateRequest } from "../model/coordinatorCalls.ts"
 import { isGroupName, union, withTombstone } from "../model/core/groupIds.ts"
 import { resumed, tenancyKey } from "../model/core/groupSettings.ts"
@@ -39,7 +40,7 @@ import type { GroupChange } from "../model/responses.ts"
 import { type ActiveRound, type GroupTools, refreshNodes, snapshotOf } from "../reconciler/GroupTools.ts"
 import { announce } from "../reconciler/recordStep.ts"
 import { whyUnable } from "../scheduler/core/explainTargets.ts"
-import { possibleFounders } from "../scheduler/core/versions.ts"
+import { possibleFounders, programOf } from "../scheduler/core/versions.ts"
 import { groupPhase } from "../state/core/groupPhase.ts"
 import type { GroupSnapshot } from "../state/core/groupStatus.ts"
 import { holdersOf, nameHeldBy } from "../state/core/tombstones.ts"
@@ -161,6 +162,7 @@ const chooseFirstNode = Effect.fnUntraced(function* (
     return yield* refuse(
       `fewer than ${replicas} nodes have versions that can run together; give the profile ${profile} the same version on all nodes`
     )
+  yield* requireDurable(able, profile, snapshot)
   if (backupAt !== undefined && !able.includes(backupAt))
     return yield* refuse(
       `${backupAt} cannot take a replica of the profile ${profile}; send the backup to the agent of ${listed(able.slice(0, 3), "or")}`
@@ -173,6 +175,15 @@ const chooseFirstNode = Effect.fnUntraced(function* (
   // The choice is random, so that a node on which the last attempt has failed is not chosen every time.
   return backupAt ?? choices[yield* Random.nextIntBetween(0, choices.length - 1)] ?? ""
 })
+
+/** The later voters may go to any of these nodes, because a repair is never refused for this risk. */
+const requireDurable = (able: ReadonlyArray<string>, profile: string, { cluster }: GroupSnapshot) => {
+  const riskOn = (node: string) => programOf(cluster.nodes.get(node), profile)?.powerCutRisk
+  const why = able.map(riskOn).find((one) => one !== undefined)
+  if (why === undefined) return Effect.void
+  const nodes = fewOf(able.filter((node) => riskOn(node) === why))
+  return refuse(`a power cut could lose acknowledged writes on ${nodes}, because ${why}; ${powerCutRemedy(profile)}`)
+}
 
 const abandoning = (
   entry: RegistryEntry,

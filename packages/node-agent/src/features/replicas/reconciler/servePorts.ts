@@ -8,8 +8,9 @@
  * Say a voter of `orders` moves from n1 to n4. n4's port stays closed while its replica is a learner. Once it is a
  * voter, it is asked for its leader, because an engine accepts connections while it is still opening its data. The port
  * opens when it names one, or else after 15 s, since the replica may refuse only the agent; with `requireLeader`, never
- * while it says that it has none. Before the voter on n1 is removed, `closePort` sends its clients away. If that
- * removal does not happen, the closure expires. A defragmentation closes the port in the same way.
+ * while it says that it has none. The host may also insist on a leader (`lacksLeader`). Before the voter on n1 is
+ * removed, `closePort` sends its clients away. If that removal does not happen, the closure expires. A defragmentation
+ * closes the port in the same way.
  *
  * What must hold:
  *
@@ -41,6 +42,7 @@ import {
   type Closures,
   mayOpen,
   type Pass,
+  type Ready,
   repeats,
   servesAlone,
   servingReplicas,
@@ -94,7 +96,7 @@ export const servePorts = Effect.fnUntraced(function* (
   const readyAmong = makeReadyAmong(calls)
 
   /** Sets all ports, and opens those of `ready`. Returns the replicas whose ports may be open. */
-  const forward = Effect.fnUntraced(function* (ready: ReadonlyArray<Named>) {
+  const forward = Effect.fnUntraced(function* (ready: ReadonlyArray<Ready>) {
     const serving = servingReplicas(yield* ownReport, node.ended.ends, reports.replicasOf)
     if (serving === undefined) return []
     const now = yield* monotonicMillis
@@ -153,11 +155,13 @@ const makeReadyAmong = ({ symptoms }: NodeCalls) => {
   return Effect.fnUntraced(function* (closed: Listed) {
     const now = yield* monotonicMillis
     closedSince = new Map(closed.map(({ group }) => [group, closedSince.get(group) ?? now]))
-    const isReady = (replica: Listed[number]) =>
-      Effect.map(symptoms.askForLeader(replica), (said) =>
-        mayOpen(said, now - (closedSince.get(replica.group) ?? now), replica.requireLeader)
+    const ifReady = ({ group, name, requireLeader }: Listed[number]) =>
+      Effect.map(symptoms.askForLeader({ group, name }), (said): ReadonlyArray<Ready> =>
+        mayOpen(said, now - (closedSince.get(group) ?? now), requireLeader)
+          ? [{ group, name, lacksLeader: said === "none" || said === undefined }]
+          : []
       )
-    return yield* Effect.filter(closed, isReady, { concurrency: "unbounded" })
+    return (yield* Effect.forEach(closed, ifReady, { concurrency: "unbounded" })).flat()
   })
 }
 

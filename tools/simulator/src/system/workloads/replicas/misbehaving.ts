@@ -18,6 +18,7 @@ export type SoundHost = Required<
     | "restartProblem"
     | "tenants"
     | "suppliesSettings"
+    | "suspendWhileHung"
   >
 >
 

@@ -12,6 +12,7 @@ export const unsyncedSnapshots = (version = "8"): UnsyncedSnapshots | undefined 
   const mayKeepDatabase = version === "9" || isWithin(version, { from: "9.2" })
   return {
     directory: "rsnapshots",
+    draftPrefix: "rqlite-wal-snapshot-",
     otherRisk: mayKeepDatabase ? "rqlite 9.2 to 9.3.19 starts from a database that it has not synced" : undefined
   }
 }

@@ -46,9 +46,12 @@ const unstable = rule({
   }
 })
 
+export const powerCutRemedy = (profile: string): string =>
+  `upgrade rqlite to 9.3.20 or later; before 9.2, ext4 or XFS with chattr is enough; to accept the risk, set replicas.profiles.${profile}.acceptPowerCutLoss: true`
+
 const powerCutRisk = rule({
   code: "replicas.powerCutRisk",
-  level: "note",
+  level: "problem",
   detect: ({ cluster }: Round) => {
     const atRisk = [...cluster.groups.values()]
       .flatMap(({ replicas }) => replicas)
@@ -56,17 +59,18 @@ const powerCutRisk = rule({
     return [...Map.groupBy(atRisk, (replica) => replica.powerCutRisk ?? "")].map(([why, replicas]) => ({
       members: [],
       subject: why,
+      profile: replicas[0]?.spec?.profile ?? "default",
       nodes: [...new Set(replicas.map(({ node }) => node))].toSorted()
     }))
   },
   summary: ({ nodes, subject }) => `a power cut can lose acknowledged writes on ${fewOf(nodes)}, because ${subject}`,
-  remedy: "upgrade rqlite to 9.3.20 or later; before 9.2, it is enough to keep the replicas on ext4 and install chattr",
+  remedy: ({ profile }) => powerCutRemedy(profile),
   page: {
     meaning:
-      "rqlite before 9.3.20 does not sync its snapshots. After a power cut within about 30 s of a snapshot, a replica may lack the writes since its previous snapshot, or fail to start. The note blocks nothing.",
-    seen: "The built-in host could not make the snapshots synchronous with `chattr +S`, the file system is not ext4, or that is not enough for this version of rqlite.",
+      "rqlite before 9.3.20 does not sync its snapshots. After a power cut within about 30 s of a snapshot, a replica may lack the writes since its previous snapshot, or fail to start. `coterie group create` is refused, while repairs, restores and recoveries go on.",
+    seen: "The built-in host could not make the snapshots synchronous with `chattr +S`, the file system is neither ext4 nor XFS, or that is not enough for this version of rqlite.",
     remedy:
-      "Upgrade rqlite to 9.3.20 or later. With a version before 9.2, you can instead keep `replicas.host.directory` on ext4 and install `chattr`, which is in the package e2fsprogs. The host tries again every minute."
+      "Upgrade rqlite to 9.3.20 or later. With a version before 9.2, you can instead keep `replicas.host.directory` on ext4 or XFS and install `chattr`, which is in the package e2fsprogs. The host tries again every minute. To accept the risk, set `acceptPowerCutLoss: true` in the profile."
   }
 })
 

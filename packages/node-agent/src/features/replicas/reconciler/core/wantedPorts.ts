@@ -66,12 +66,14 @@ export interface Closures {
   readonly busyUntil: Map<string, number>
 }
 
+export type Ready = Named & Pick<GroupPort, "lacksLeader">
+
 interface NodeState {
   /** By the key of the replica. */
   readonly observed: ReadonlyMap<string, Named & Observation & { readonly requireLeader?: boolean | undefined }>
   readonly marks: Marks
   /** The replicas that `mayOpen` has just accepted. */
-  readonly ready: ReadonlyArray<Named>
+  readonly ready: ReadonlyArray<Ready>
   readonly now: number
 }
 
@@ -85,15 +87,17 @@ export const wantedPorts = (
   return serving.map(({ voters, ...port }) => {
     const key = keyOf(port)
     const replica = observed.get(keyOf(port))
+    const accepted = ready.find(isSame(port))
     return Object.assign(
       port,
+      accepted?.lacksLeader === true && { lacksLeader: true },
       portAction({
         health: healthOf(replica ?? { ...port, isRunning: false }, marks),
         requireLeader: replica?.requireLeader,
         isMajorityDamaged: isMajorityDamaged(port.group, voters, marks),
         isLeaving: leavingUntil.has(key),
         busyMillis: (busyUntil.get(key) ?? now) - now,
-        isReady: ready.some(isSame(port))
+        isReady: accepted !== undefined
       })
     )
   })

@@ -3,7 +3,7 @@ import { isWithin, oldestOf, seriesOf } from "../../../../core/releases.ts"
 import type { ClusterState, NodeStatus } from "../../state/core/ClusterState.ts"
 import type { CoordinatedGroup } from "../../state/core/groupStatus.ts"
 
-const programOf = (node: NodeStatus | undefined, profile: string | undefined) =>
+export const programOf = (node: NodeStatus | undefined, profile: string | undefined) =>
   node?.programs?.find((one) => one.profile === profile)
 
 /** A dead voter does not count, because it leaves before its successor joins. */
