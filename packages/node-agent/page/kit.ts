@@ -9,7 +9,7 @@ export {
   token
 } from "../../rebalancer/page/data/ask.ts"
 export { serverTime, tick } from "../../rebalancer/page/data/clock.ts"
-export { outdate, readAgain, type Reading, useReading } from "../../rebalancer/page/data/reading.ts"
+export { isStale, outdate, readAgain, type Reading, useReading } from "../../rebalancer/page/data/reading.ts"
 export { Card, Empty } from "../../rebalancer/page/parts/Card.tsx"
 export {
   byName,

@@ -1,33 +1,47 @@
 /** Where a group's leader is, against where it could be. */
-import { neededGain } from "@coterie/locality/internal/core/neededGain"
-
-import type { Group, Replica } from "./readings.ts"
+import { pinnedReplica } from "../../src/features/drain/core/pins.ts"
+import { type Group, type Replica, usePlan, useSteering } from "./readings.ts"
 
 /** A group's leader and its best place, as far as they are known. */
 export interface Placement {
   readonly leader: Replica | undefined
   readonly best: Replica | undefined
-  /** The best place would save enough of a write for the agents to move the leader. */
+  /** The agents would move the leader to `best`, because writes are faster there. */
   readonly isFar: boolean
+  /** The id of the replica to which an operator has pinned the leader. */
+  readonly pinned: string | undefined
 }
 
 /** Whether leadership can be handed to the replica. */
 export const mayLead = ({ answers, draining, role }: Replica): boolean =>
   role !== "nonVoter" && answers !== false && draining !== true
 
-/** The placement of one group. */
-export const placementOf = ({ replicas }: Group): Placement => {
-  const leader = replicas.find(({ role }) => role === "leader")
-  const [best] = replicas
-    .filter((replica) => mayLead(replica) && replica.writeMs !== undefined)
-    .toSorted((a, b) => (a.writeMs ?? 0) - (b.writeMs ?? 0))
-  const now = leader?.writeMs ?? 0
-  const least = best?.writeMs ?? Infinity
-  return { leader, best, isFar: now - least >= neededGain(now) }
+/** The replica that leads the group. */
+export const leaderOf = ({ replicas }: Group): Replica | undefined => replicas.find(({ role }) => role === "leader")
+
+/** Returns a function that gives a group's placement. Only the agents judge whether a move is worth it. */
+export const usePlacementOf = (): ((group: Group) => Placement) => {
+  const { data, failure } = usePlan()
+  const plans = new Map(failure === undefined ? data?.groups.map(({ before, group }) => [group, before]) : [])
+  const pins = useSteering().data?.pins ?? []
+  return (group) => {
+    const leader = leaderOf(group)
+    const pinned = pinnedReplica(pins, group.group)
+    const { best, bestMillis = Infinity, leader: planned, leaderMillis = 0, target } = plans.get(group.group) ?? {}
+    const isFree = planned === leader?.id && pinned === undefined && leader?.draining !== true
+    const advised =
+      isFree && target === best && bestMillis < leaderMillis
+        ? group.replicas.find(({ id }) => id === target)
+        : undefined
+    const [fastest] = group.replicas
+      .filter((replica) => mayLead(replica) && replica.writeMs !== undefined)
+      .toSorted((a, b) => (a.writeMs ?? 0) - (b.writeMs ?? 0))
+    return { leader, best: advised ?? fastest, isFar: advised !== undefined, pinned }
+  }
 }
 
-/** People know a replica by its node. */
-export const nameOf = ({ agents, id }: Replica): string => agents[0] ?? id
+/** People know a replica by its node. No agent watches a platform's learner yet, but its id begins with its node. */
+export const nameOf = ({ agents, id }: Replica): string => agents[0] ?? id.replace(/\.[\da-f]{8}$/, "")
 
 /** How many groups each node leads. */
 export const leadersByNode = (

@@ -1,10 +1,12 @@
 /** The answers that several views read, typed by the API's contract. */
+import type { Finding } from "@coterie/election"
 import type { ShardsReport } from "@coterie/rebalancer/internal/ShardsApi"
 
 import type { decommissionStatus } from "../../src/features/decommission/status.ts"
 import type { OverridesReport } from "../../src/features/drain/responses.ts"
 import type { overridesStatus } from "../../src/features/drain/status.ts"
 import type { backendStatus } from "../../src/features/groups/status.ts"
+import type { ExplainGroupReport, LocalityPlanReport } from "../../src/features/locality/responses.ts"
 import type { localityStatus } from "../../src/features/locality/status.ts"
 import type { MembersReport } from "../../src/features/members/responses.ts"
 import type { replicasStatus } from "../../src/features/replicas/findings/status.ts"
@@ -12,7 +14,7 @@ import type { ReplicasReport } from "../../src/features/replicas/model/responses
 import type { ValkeyStoreReport } from "../../src/features/slots/engineApi.ts"
 import type { valkeyStatus } from "../../src/features/slots/status.ts"
 import type { StatusReport } from "../../src/runtime/status/responses.ts"
-import { type Reading, useReading } from "../kit.ts"
+import { duration, isStale, type Reading, tick, useReading } from "../kit.ts"
 
 /** The status with the fields of the built-in features. */
 export interface Status extends StatusReport {
@@ -57,7 +59,24 @@ export const useReplicas = (): Reading<ReplicasReport> =>
  * Whether the agent has the feature `replicas`. A user's feature may have taken the field's name, but cannot also have
  * its keys.
  */
-export const hasReplicas = (status: Status | undefined): boolean => status?.replicas?.mode !== undefined
+export const hasReplicas = (status: Status | undefined): boolean =>
+  status?.replicas?.mode !== undefined ||
+  // Without a coordinator, the status lacks the field.
+  (Array.isArray(status?.findings) && status.findings.some((one?: Finding) => one?.code === "replicas.noCoordinator"))
+
+/** Where the agents would move each leader once their waits are over. */
+export const usePlan = (): Reading<LocalityPlanReport> =>
+  useReading<LocalityPlanReport>(useStatus().data?.locality === undefined ? undefined : "v1/locality/plan", 5000)
+
+/** Why the agents keep a group's leader where it is. */
+export const useExplanation = (group: string | undefined): Reading<ExplainGroupReport> => {
+  const isPlaced = useStatus().data?.locality !== undefined && group !== undefined
+  return useReading(isPlaced ? `v1/explain/group?group=${encodeURIComponent(group)}` : undefined, 5000)
+}
+
+/** Such as "12 s ago", once the reading may no longer be true. */
+export const ageIfStale = (reading: Reading<unknown>): string | undefined =>
+  reading.atMs !== undefined && isStale(reading, tick.value) ? `${duration(tick.value - reading.atMs)} ago` : undefined
 
 /** The path of a node's drain. */
 export const drainPath = (node: string): string => `v1/members/${encodeURIComponent(node)}/drain`

@@ -39,6 +39,8 @@ export interface Preview {
   readonly command: ReadonlyArray<string>
   /** Why it cannot be done now. */
   readonly obstacle?: string | undefined
+  /** The label of a box that the operator must tick first, because the change does harm. */
+  readonly consent?: string | undefined
   readonly carryOut: (send: Send) => Promise<Outcome>
 }
 
@@ -115,6 +117,9 @@ const sendWith =
 const describeFailure = ({ message, status }: Failure): string =>
   status === 0 ? `The change may or may not have happened: ${sentence(message)}` : sentence(message)
 
+const describeNoPreview = ({ message }: Failure): string =>
+  `Could not check what this would do: ${sentence(message)} Nothing was changed.`
+
 /** Carries a preview out once, however often it is asked to. */
 const useSending = (change: Change) => {
   // The agent refuses the change if this address has led to another cluster since the dialog opened.
@@ -146,9 +151,10 @@ export const Confirm = ({ change }: { readonly change: Change }) => {
   const { cluster, forget, send, sent } = useSending(change)
   const { failure, isRead = false, preview } = usePreview(change, chosen, attempt)
   const readOnly = whyReadOnly()
-  const isReady = isRead && preview?.obstacle === undefined && readOnly === undefined && sent === undefined
-
-  const error = typeof sent === "object" ? describeFailure(sent) : failure && sentence(failure.message)
+  const [consented, consent] = useState<Preview>()
+  const isAllowed = preview?.obstacle === undefined && (preview?.consent === undefined || consented === preview)
+  const isReady = isRead && isAllowed && readOnly === undefined && sent === undefined
+  const error = typeof sent === "object" ? describeFailure(sent) : failure && describeNoPreview(failure)
 
   return (
     <Dialog
@@ -160,6 +166,7 @@ export const Confirm = ({ change }: { readonly change: Change }) => {
       <p class="why">In cluster {cluster}</p>
       <Choice choice={change.choice} chosen={chosen} choose={choose} />
       {failure === undefined && <Effects preview={preview} />}
+      {preview?.consent !== undefined && <Consent preview={preview} consented={consented} consent={consent} />}
       <label>
         Reason, for the audit log (optional)
         <input maxLength={256} value={reason} onInput={({ currentTarget }) => setReason(currentTarget.value)} />
@@ -196,6 +203,24 @@ const Choice = ({ choice, choose, chosen }: ChoiceProps) =>
       </select>
     </label>
   )
+
+interface ConsentProps {
+  readonly preview: Preview
+  /** A consent holds only for the preview that it was given to. */
+  readonly consented: Preview | undefined
+  readonly consent: (preview: Preview | undefined) => void
+}
+
+const Consent = ({ consent, consented, preview }: ConsentProps) => (
+  <label class="consent">
+    <input
+      type="checkbox"
+      checked={consented === preview}
+      onChange={({ currentTarget }) => consent(currentTarget.checked ? preview : undefined)}
+    />
+    {preview.consent}
+  </label>
+)
 
 const Effects = ({ preview }: { readonly preview: Preview | undefined }) => (
   <div class="body">

@@ -33,7 +33,8 @@ export const SignIn = () => {
       keepToken(text)
       close()
     } catch (error) {
-      setRefusal(failureOf(error).message)
+      const { message, status } = failureOf(error)
+      setRefusal(status === 0 ? `Could not check the token: ${message}` : message)
     }
   }
   return (

@@ -5,7 +5,7 @@ import { groupPhrase } from "../../src/core/groupPhrase.ts"
 import type { NodeDrainReport, Workload } from "../../src/features/drain/responses.ts"
 import type { GroupTransferReport } from "../../src/features/groups/responses.ts"
 import type { BalanceReport } from "../../src/features/rebalancer/responses.ts"
-import { nameOf, placementOf } from "../cluster/placement.ts"
+import { leaderOf, nameOf } from "../cluster/placement.ts"
 import { drainPath, type Group, type Replica, useStore } from "../cluster/readings.ts"
 import { ask, counted, duration, millis, Note, sentence, sum, whole } from "../kit.ts"
 import type { Change, Outcome, Send } from "./Confirm.tsx"
@@ -27,7 +27,7 @@ export const handOver = (group: Group, to: Replica, agentsAct: boolean): Change 
   verb: "Hand over",
   ...(agentsAct && { choice: { label: "Afterwards", values: [unpinned, pinned] } }),
   preview: (chosen) => {
-    const { leader } = placementOf(group)
+    const leader = leaderOf(group)
     const stay = chosen === pinned
     const now = leader?.writeMs
     const then = to.writeMs
@@ -55,9 +55,46 @@ export const handOver = (group: Group, to: Replica, agentsAct: boolean): Change 
   }
 })
 
+/** Pins a group's leader where it is. */
+export const pinInPlace = (group: Group, leader: Replica): Change => ({
+  title: `Pin ${groupPhrase(group.group, "the leader")} to node ${nameOf(leader)}`,
+  verb: "Pin",
+  preview: () => ({
+    effects: (
+      <>
+        <p>The agents keep the leader on node {nameOf(leader)}, and bring it back there after a failover.</p>
+        <LeaderChanged shown={group} />
+      </>
+    ),
+    command: ["pin", "group", group.group, leader.id],
+    carryOut: async (send) => {
+      const path = `v1/groups/${encodeURIComponent(group.group)}/transfer`
+      const report: GroupTransferReport = await send("POST", path, { to: leader.id, stay: true })
+      return report.stays === true
+        ? { tone: "good", text: `The leader of ${groupPhrase(group.group)} is pinned to node ${nameOf(leader)}.` }
+        : describeTransfer(group, report)
+    }
+  })
+})
+
+/** Removes the pin of a group's leader. */
+export const unpinGroup = (group: string): Change => ({
+  title: `Unpin ${groupPhrase(group, "the leader")}`,
+  verb: "Unpin",
+  preview: () => ({
+    effects: <p>The agents may move the leader to a better place again.</p>,
+    command: ["unpin", "group", group],
+    carryOut: simply(
+      `The leader of ${groupPhrase(group)} is no longer pinned.`,
+      "DELETE",
+      `v1/groups/${encodeURIComponent(group)}/pin`
+    )
+  })
+})
+
 const LeaderChanged = ({ shown }: { readonly shown: Group }) => {
   const current = useStore().data?.groups.find(({ group }) => group === shown.group) ?? shown
-  const { leader } = placementOf(current)
+  const leader = leaderOf(current)
   return current.leader === shown.leader ? null : (
     <Note tone="warn">
       The leader has changed since this dialog opened: {leader === undefined ? "no node" : `node ${nameOf(leader)}`}{" "}
@@ -126,6 +163,7 @@ export const handOverAgents = (candidates: ReadonlyArray<string>): Change => ({
 const describeWorkload = ({ count, kind, name }: Workload): string => {
   if (kind === "leadership") return "the agents' leadership"
   if (kind === "group") return `the leader of ${groupPhrase(name, "the engine")}`
+  if (kind === "replicas") return name
   if (kind === "slots" && count !== undefined) return counted(count, "slot")
   return kind === "shards" ? name.replace(/^\d+/, (digits) => counted(Number(digits), "shard")) : `${kind} of ${name}`
 }
@@ -160,24 +198,37 @@ export const drain = (node: string): Change => ({
   verb: "Drain",
   preview: async () => {
     const report = await ask<NodeDrainReport>(drainPath(node))
+    const { needsForce } = report
     const moving = report.holds.filter(({ stays }) => stays === undefined)
     const staying = report.holds.filter(({ stays }) => stays !== undefined)
     return {
       effects: (
         <>
-          <p>
-            {moving.length === 0
-              ? `Nothing on ${node} will move.`
-              : `This moves ${describeHolds(moving)} to other nodes.`}{" "}
-            {staying.length > 0 && `It cannot move ${describeHolds(staying)}. `}
-            The node gets no work until you undrain it.
-          </p>
+          {needsForce === undefined ? (
+            <p>
+              {moving.length === 0
+                ? `Nothing on ${node} will move.`
+                : `This moves ${describeHolds(moving)} to other nodes.`}{" "}
+              {staying.length > 0 && `It cannot move ${describeHolds(staying)}. `}
+              The node gets no work until you undrain it.
+            </p>
+          ) : (
+            <Note tone="bad">
+              {sentence(needsForce)} Undrain or start another node first. Otherwise that work stops, or stays on a
+              drained node.
+            </Note>
+          )}
           <DrainNotes report={report} />
         </>
       ),
       obstacle: report.refusal,
-      command: ["drain", node],
-      carryOut: simply(`Node ${node} is draining. Operations shows its progress.`, "POST", drainPath(node))
+      consent: needsForce && "Force the drain",
+      command: ["drain", node, ...(needsForce === undefined ? [] : ["--force"])],
+      carryOut: simply(
+        `Node ${node} is draining. Operations shows its progress.`,
+        "POST",
+        drainPath(node) + (needsForce === undefined ? "" : "?force=true")
+      )
     }
   }
 })

@@ -2,9 +2,17 @@
 import { useRef, useState } from "preact/hooks"
 
 import { sizeOf } from "../../src/core/shortBytes.ts"
-import type { ExplainGroupReport } from "../../src/features/locality/responses.ts"
-import { mayLead, nameOf, placementOf } from "../cluster/placement.ts"
-import { type Group, type Replica, type Status, useMembers, type useStore } from "../cluster/readings.ts"
+import { mayLead, nameOf, type Placement, usePlacementOf } from "../cluster/placement.ts"
+import {
+  type Group,
+  type Replica,
+  type Status,
+  useExplanation,
+  useMembers,
+  usePlan,
+  useSteering,
+  type useStore
+} from "../cluster/readings.ts"
 import {
   Badge,
   Bar,
@@ -21,10 +29,9 @@ import {
   State,
   Table,
   type Tone,
-  useReading,
   whole
 } from "../kit.ts"
-import { handOver } from "../steering/changes.tsx"
+import { handOver, pinInPlace, unpinGroup } from "../steering/changes.tsx"
 import { Propose } from "../steering/Confirm.tsx"
 
 interface LeadersProps {
@@ -32,7 +39,7 @@ interface LeadersProps {
   readonly store: ReturnType<typeof useStore>
 }
 
-const needsLook = (group: Group): boolean => group.leader === undefined || placementOf(group).isFar
+const needsLook = ({ isFar, leader }: Placement): boolean => leader === undefined || isFar
 
 /** One group in detail; with several, also the list to choose from. */
 export const Leaders = ({ status, store }: LeadersProps) => {
@@ -40,7 +47,10 @@ export const Leaders = ({ status, store }: LeadersProps) => {
   const [chosen, choose] = useState<string>()
   // The first choice is kept, so that the detail does not change under its reader.
   const first = useRef<string>(undefined)
-  first.current ??= (groups.find(needsLook) ?? groups[0])?.group
+  const placementOf = usePlacementOf()
+  const plan = usePlan()
+  if (status.locality === undefined || (plan.data ?? plan.failure) !== undefined)
+    first.current ??= (groups.find((one) => needsLook(placementOf(one))) ?? groups[0])?.group
   const group = groups.find(({ group }) => group === (chosen ?? first.current)) ?? groups[0]
   if (group === undefined)
     return (
@@ -68,7 +78,8 @@ interface GroupListProps {
 
 const GroupList = ({ choose, chosen, groups, store }: GroupListProps) => {
   const [isNarrowed, narrow] = useState(false)
-  const misplaced = groups.filter(needsLook)
+  const placementOf = usePlacementOf()
+  const misplaced = groups.filter((group) => needsLook(placementOf(group)))
   const rows = (isNarrowed ? misplaced : groups)
     .map((group) => Object.assign(placementOf(group), { name: group.group }))
     .toSorted((a, b) => byName(a.name, b.name))
@@ -100,8 +111,7 @@ const GroupList = ({ choose, chosen, groups, store }: GroupListProps) => {
           },
           {
             title: "Leader",
-            cell: ({ leader }) =>
-              leader === undefined ? <State tone="bad">none</State> : <Name>{nameOf(leader)}</Name>
+            cell: leaderCell
           },
           {
             title: "A write",
@@ -119,12 +129,18 @@ const GroupList = ({ choose, chosen, groups, store }: GroupListProps) => {
   )
 }
 
+const leaderCell = ({ leader, pinned }: Placement) => (
+  <>
+    {leader === undefined ? <State tone="bad">none</State> : <Name>{nameOf(leader)}</Name>}
+    {pinned !== undefined && <Badge tone="idle">pinned</Badge>}
+  </>
+)
+
 const costOf = (replica: Replica | undefined): string =>
   replica?.writeMs === undefined ? "–" : millis(replica.writeMs)
 
 const Places = ({ group, status, store }: LeadersProps & { readonly group: Group }) => {
-  const path = `v1/explain/group?group=${encodeURIComponent(group.group)}`
-  const why = useReading<ExplainGroupReport>(status.locality === undefined ? undefined : path, 5000)
+  const placement = usePlacementOf()(group)
   const zones = new Map(useMembers().data?.members.map(({ id, zone }) => [id, zone]))
   const sizes = new Map(store.data?.members?.map(({ name, storage }) => [name, sizeOf(storage)]))
   return (
@@ -136,21 +152,44 @@ const Places = ({ group, status, store }: LeadersProps & { readonly group: Group
       }
       about={`${group.alive} of ${counted(group.replicas.filter(({ role }) => role !== "nonVoter").length, "voter")} answer, ${group.needed} needed`}
       from={store}
+      actions={useSteering().data && <PinButton group={group} placement={placement} />}
     >
       <Table
         of={`replicas of ${group.group}`}
         rows={group.replicas.toSorted((a, b) => byName(nameOf(a), nameOf(b)))}
         keyOf={({ id }) => id}
-        columns={placeColumns(group, { zones, sizes }, status.locality?.mode === "act")}
+        columns={placeColumns(group, placement, { zones, sizes }, status.locality?.mode === "act")}
       />
-      {why.data !== undefined && why.failure === undefined && why.data.explanation.leader === group.leader && (
-        <p class="foot">
-          <strong>Placement:</strong> {sentence(why.data.explanation.summary)}
-          {why.data.explanation.decidedAgoMillis > 10_000 &&
-            ` Decided ${duration(why.data.explanation.decidedAgoMillis)} ago.`}
-        </p>
-      )}
+      <Why group={group} placement={placement} />
     </Card>
+  )
+}
+
+interface PlacedProps {
+  readonly group: Group
+  readonly placement: Placement
+}
+
+const PinButton = ({ group, placement: { leader, pinned } }: PlacedProps) => {
+  if (pinned !== undefined) return <Propose change={unpinGroup(group.group)}>Unpin</Propose>
+  return leader !== undefined && mayLead(leader) ? (
+    <Propose change={pinInPlace(group, leader)}>Pin the leader</Propose>
+  ) : null
+}
+
+/** The agents' explanation does not tell a pin from a balancer's assignment. */
+const Why = ({ group, placement: { pinned } }: PlacedProps) => {
+  const { data, failure } = useExplanation(group.group)
+  const isCurrent = failure === undefined && data?.explanation.leader === group.leader
+  const why = isCurrent && (pinned === undefined || pinned !== group.leader) ? data?.explanation : undefined
+  const replica = group.replicas.find(({ id }) => id === pinned)
+  return (why ?? pinned) === undefined ? null : (
+    <p class="foot">
+      <strong>Placement:</strong>
+      {pinned !== undefined && ` an operator pinned the leader to node ${replica ? nameOf(replica) : pinned}.`}
+      {why && ` ${sentence(why.summary)}`}
+      {why && why.decidedAgoMillis > 10_000 && ` Decided ${duration(why.decidedAgoMillis)} ago.`}
+    </p>
   )
 }
 
@@ -169,10 +208,10 @@ const Cost = ({ max, replica, tone }: { readonly replica: Replica; readonly max:
 
 const placeColumns = (
   group: Group,
+  { best, isFar, leader, pinned }: Placement,
   { sizes, zones }: Readonly<Record<"sizes" | "zones", ReadonlyMap<string, string | undefined>>>,
   agentsAct: boolean
 ): ReadonlyArray<Column<Replica>> => {
-  const { best, isFar, leader } = placementOf(group)
   const max = largest(group.replicas.map(({ writeMs = 0 }) => writeMs))
   const isAdvised = (replica: Replica) => isFar && replica === best
   const toneOf = (replica: Replica) =>
@@ -184,6 +223,7 @@ const placeColumns = (
         <>
           <Name>{nameOf(replica)}</Name>
           {replica === leader && <Badge tone={toneOf(replica)}>leader</Badge>}
+          {replica.id === pinned && <Badge tone="idle">pinned</Badge>}
           {isAdvised(replica) && <Badge tone="good">best</Badge>}
           {replica.role === "nonVoter" && <Badge tone="idle">no vote</Badge>}
           {replica.draining === true && <Badge tone="idle">draining</Badge>}

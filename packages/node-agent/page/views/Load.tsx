@@ -1,8 +1,7 @@
 /** What each node carries: slots, shards and their copies, and leaders. */
-import type { LocalityPlanReport } from "../../src/features/locality/responses.ts"
 import { leadersByNode, nameOf } from "../cluster/placement.ts"
-import { type Status, useReplicas, useShards, useStore } from "../cluster/readings.ts"
-import { Bar, byName, Card, counted, Empty, fromTo, largest, Name, Space, Table, useReading, whole } from "../kit.ts"
+import { type Status, usePlan, useReplicas, useShards, useStore } from "../cluster/readings.ts"
+import { Bar, byName, Card, counted, Empty, fromTo, largest, Name, Space, Table, whole } from "../kit.ts"
 import { isShowroom, Showroom } from "./Showroom.tsx"
 import { Slots } from "./Slots.tsx"
 
@@ -18,7 +17,7 @@ export const Load = ({ status }: { readonly status: Status }) => {
       ))}
       {status.backend !== undefined && (
         <div class={isShowroom ? "pair wider-first" : "pair"}>
-          <LeadersPerNode isPlanned={status.locality !== undefined} />
+          <LeadersPerNode />
           {isShowroom && <Showroom />}
         </div>
       )}
@@ -29,9 +28,9 @@ export const Load = ({ status }: { readonly status: Status }) => {
   )
 }
 
-const LeadersPerNode = ({ isPlanned }: { readonly isPlanned: boolean }) => {
+const LeadersPerNode = () => {
   const store = useStore()
-  const plan = useReading<LocalityPlanReport>(isPlanned ? "v1/locality/plan" : undefined, 15_000)
+  const plan = usePlan()
   const groups = store.data?.groups ?? []
   const targets = new Map(plan.data?.groups.map(({ before, group }) => [group, before.target]))
   const planned = Map.groupBy(

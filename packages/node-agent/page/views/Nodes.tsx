@@ -4,6 +4,7 @@ import { useState } from "preact/hooks"
 import type { MemberReport } from "../../src/features/members/responses.ts"
 import { leadersByNode } from "../cluster/placement.ts"
 import {
+  ageIfStale,
   type Status,
   useMembers,
   useReplicas,
@@ -21,6 +22,7 @@ import {
   duration,
   millis,
   Name,
+  type Reading,
   State,
   Table,
   type Tone,
@@ -169,12 +171,19 @@ const Flags = ({
   )
 }
 
+/** Without a coordinator, a column keeps its last counts, also for a node that has died since. */
+const Age = ({ of }: { readonly of: Reading<unknown> }) => {
+  const age = ageIfStale(of)
+  return age === undefined ? null : <small class="age">{age}</small>
+}
+
 /** A column for each kind of work that this deployment has. */
 const useWorkColumns = (): ReadonlyArray<Column<MemberReport>> => {
   const { groups = [], valkey } = useStore().data ?? {}
-  const processes = useShards().data?.spaces.flatMap((space) => space.processes) ?? []
+  const [shards, platform] = [useShards(), useReplicas()]
+  const processes = shards.data?.spaces.flatMap((space) => space.processes) ?? []
   const leaders = leadersByNode(groups)
-  const replicas = new Map(useReplicas().data?.nodes.map(({ node, replicas }) => [node, replicas]))
+  const replicas = new Map(platform.data?.nodes.map(({ node, replicas }) => [node, replicas]))
   const shardsOf = (id: string) => processes.reduce((all, { node, shards }) => all + (node === id ? shards : 0), 0)
   const slotsOf = (id: string) => {
     const shard = valkey?.shards.find(({ servers }) => servers.some(({ agents }) => agents.includes(id)))
@@ -184,6 +193,7 @@ const useWorkColumns = (): ReadonlyArray<Column<MemberReport>> => {
     {
       title: "Replicas",
       kind: "number",
+      below: <Age of={platform} />,
       when: replicas.size > 0,
       cell: ({ id }) => whole(replicas.get(id) ?? 0)
     },
@@ -194,7 +204,13 @@ const useWorkColumns = (): ReadonlyArray<Column<MemberReport>> => {
       cell: ({ id }) => whole(leaders.get(id)?.leads ?? 0)
     },
     { title: "Slots", kind: "number", when: valkey !== undefined, cell: ({ id }) => slotsOf(id) },
-    { title: "Shards", kind: "number", when: processes.length > 0, cell: ({ id }) => whole(shardsOf(id)) }
+    {
+      title: "Shards",
+      kind: "number",
+      below: <Age of={shards} />,
+      when: processes.length > 0,
+      cell: ({ id }) => whole(shardsOf(id))
+    }
   ]
 }
 

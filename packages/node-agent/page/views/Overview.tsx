@@ -7,8 +7,17 @@ import { groupPhrase, onlyGroup } from "../../src/core/groupPhrase.ts"
 import type { ReplicasReport } from "../../src/features/replicas/model/responses.ts"
 import { causesFirst } from "../../src/runtime/status/core/causes.ts"
 import { bySentence } from "../../src/runtime/status/core/sentencesOf.ts"
-import { nameOf, placementOf } from "../cluster/placement.ts"
-import { type Group, hasReplicas, type Status, useReplicas, useShards, useStore } from "../cluster/readings.ts"
+import { nameOf, usePlacementOf } from "../cluster/placement.ts"
+import {
+  ageIfStale,
+  type Group,
+  hasReplicas,
+  type Status,
+  useExplanation,
+  useReplicas,
+  useShards,
+  useStore
+} from "../cluster/readings.ts"
 import {
   Card,
   counted,
@@ -16,6 +25,7 @@ import {
   millis,
   Name,
   Note,
+  type Reading,
   sentence,
   serverTime,
   Table,
@@ -37,9 +47,10 @@ export const Overview = ({ status }: { readonly status: Status }) => {
   const groups = store.data?.groups ?? []
   const { consequences, shown } = causesFirst(status.problems, listWith(status.findings, "code"))
   const problems = [...shown, ...(useShards().data?.spaces.flatMap(problemsOf) ?? [])]
-  const platform = useReplicas().data
-  const [tone, headline] =
-    alarmOf(status, problems.length, groups, platform) ?? calmVerdictOf(status, groups, platform?.moves)
+  const replicas = useReplicas()
+  const platform = replicas.failure === undefined ? replicas.data : undefined
+  const calm = useCalmVerdict(status, groups, platform?.moves)
+  const [tone, headline] = alarmOf(status, problems.length, groups, platform) ?? calm
   const leaders = (groups.length > 0 || status.backend !== undefined) && <Leaders status={status} store={store} />
   const findings = bySentence(listWith(status.findings, "code"))
   const draw = (text: string) => {
@@ -51,7 +62,7 @@ export const Overview = ({ status }: { readonly status: Status }) => {
   const pausedUntil = status.decided?.pausedUntil
   return (
     <>
-      <Verdict tone={tone} headline={headline} facts={factsOf(status)} problems={problems} draw={draw}>
+      <Verdict tone={tone} headline={headline} facts={factsOf(status, replicas)} problems={problems} draw={draw}>
         <Consequences notes={consequences} draw={draw} />
         {pausedUntil !== undefined && <Paused until={pausedUntil} />}
         <Notes notes={status.notes} draw={draw} />
@@ -211,43 +222,47 @@ const subjectOf = (groups: ReadonlyArray<{ readonly group: string }>, one: strin
   return `${names[0] === onlyGroup ? "The engine" : `Group ${names[0]}`} ${one}`
 }
 
-const calmVerdictOf = (
+const useCalmVerdict = (
   { node, status }: Status,
   groups: ReadonlyArray<Group>,
   moves: ReadonlyArray<unknown> = []
 ): Headline => {
-  if (moves.length > 0) return ["info", `The cluster is healthy, and is moving ${counted(moves.length, "replica")}`]
+  const placementOf = usePlacementOf()
   const placed = groups.map((group) => Object.assign(placementOf(group), { name: group.group }))
+  const [far, ...others] = placed.filter(({ isFar }) => isFar)
+  const { gainMillis = 0, neededMillis = 0 } = useExplanation(far?.name).data?.explanation ?? {}
+  if (moves.length > 0) return ["info", `The cluster is healthy, and is moving ${counted(moves.length, "replica")}`]
   const held = placed.find(({ leader }) => leader?.draining === true)
   if (held?.leader !== undefined)
     return ["warn", `Node ${nameOf(held.leader)} is draining, but still leads ${groupPhrase(held.name, "the engine")}`]
   if (status === "draining") return ["info", `Node ${node} is draining, and the cluster is healthy`]
-  const [far, ...others] = placed.filter(({ isFar }) => isFar)
-  if (far === undefined) return ["good", "The cluster is healthy"]
   if (others.length > 0)
     return ["info", `Healthy, but ${whole(others.length + 1)} leaders are far from their best places`]
-  const saving = millis((far.leader?.writeMs ?? 0) - (far.best?.writeMs ?? 0))
+  // The group's card shows the same explanation, so the two cannot disagree.
+  if (far === undefined || gainMillis <= 0 || gainMillis < neededMillis) return ["good", "The cluster is healthy"]
   return [
     "info",
-    `Healthy, but the leader of ${groupPhrase(far.name, "the engine")} is far away: moving it would save ${saving} per write`
+    `Healthy, but the leader of ${groupPhrase(far.name, "the engine")} is far away: moving it would save ${millis(gainMillis)} per write`
   ]
 }
 
-const factsOf = ({
-  backend,
-  election,
-  locality,
-  membership: { alive, dead, suspect },
-  node,
-  replicas,
-  valkey,
-  version
-}: Status): string =>
-  [
+/** Only the coordinator can count a platform's groups. */
+const groupsFactOf = (status: Status, reading: Reading<ReplicasReport>): string | undefined => {
+  const { backend, replicas } = status
+  if (backend === undefined) return undefined
+  const noun = `${backend.engine} group`
+  if (replicas !== undefined || !hasReplicas(status)) return counted(replicas?.groups ?? backend.groups, noun)
+  return reading.data && [counted(reading.data.groups.length, noun), ageIfStale(reading)].filter(Boolean).join(" ")
+}
+
+const factsOf = (status: Status, replicas: Reading<ReplicasReport>): string => {
+  const { election, locality, membership, node, valkey, version } = status
+  const { alive, dead, suspect } = membership
+  return [
     `${whole(alive)} of ${counted(alive + suspect + dead, "agent")} alive`,
     election &&
       (election.leader === undefined ? "the agents have no leader" : `node ${election.leader} leads the agents`),
-    backend && counted(replicas?.groups ?? backend.groups, `${backend.engine} group`),
+    groupsFactOf(status, replicas),
     valkey && `${counted(valkey.slots, "slot")} on ${counted(valkey.primaries, "primary", "primaries")}`,
     locality?.mode === "advise" && "mode advise: no leader moves by itself",
     `seen from node ${node}`,
@@ -255,3 +270,4 @@ const factsOf = ({
   ]
     .filter(Boolean)
     .join(" · ")
+}

@@ -82,15 +82,21 @@ export const Replicas = () => {
           textOf={({ group, port, replicas, state }) => [group, port, state, ...replicas.map(placeOf)].join(" ")}
           columns={[
             { title: "Group", cell: ({ group }) => <Name>{group}</Name> },
-            { title: "Port", when: rows.some(({ port }) => port !== undefined), cell: ({ port }) => port },
+            {
+              title: "Port",
+              kind: "minor",
+              when: rows.some(({ port }) => port !== undefined),
+              cell: ({ port }) => port
+            },
             ...placeColumns(nodes, rows),
-            { title: "Size", when: rows.some(({ sizeBytes }) => sizeBytes !== undefined), cell: sizeOf },
+            { title: "Size", kind: "minor", when: rows.some(({ sizeBytes }) => sizeBytes !== undefined), cell: sizeOf },
             {
               title: "Memory",
+              kind: "minor",
               when: rows.some(({ memoryBytes }) => memoryBytes !== undefined),
               cell: ({ memoryBytes }) => mebibytes(memoryBytes)
             },
-            { title: "Backup", when: rows.some(({ backup }) => backup !== undefined), cell: backupOf },
+            { title: "Backup", kind: "minor", when: rows.some(({ backup }) => backup !== undefined), cell: backupOf },
             { title: "State", kind: "wide", cell: (row) => <Progress row={row} isAdvice={mode !== "act"} /> }
           ]}
         />
@@ -147,19 +153,28 @@ const placeColumns = (nodes: ReadonlyArray<Node>, rows: ReadonlyArray<Row>): Rea
   return [
     ...columns.map((node) => ({
       title: node.node,
+      kind: "minor" as const,
       below: <Share node={node} />,
       cell: (row: Row) => <Cell row={row} node={node.node} />
     })),
     {
       title: columns.length === 0 ? "Nodes" : "Elsewhere",
+      kind: "minor",
       when: rows.some((row) => rest(row).length > 0),
-      cell: (row) =>
-        rest(row)
-          .toSorted((a, b) => byName(placeOf(a), placeOf(b)))
-          .map((replica) => <Chip key={replica.name} row={row} replica={replica} isNamed />)
+      cell: (row) => <NamedChips row={row} replicas={rest(row)} />
     }
   ]
 }
+
+const NamedChips = ({ replicas, row }: { readonly row: Row; readonly replicas: ReadonlyArray<Replica> }) => (
+  <>
+    {replicas
+      .toSorted((a, b) => byName(placeOf(a), placeOf(b)))
+      .map((replica) => (
+        <Chip key={replica.name} row={row} replica={replica} isNamed />
+      ))}
+  </>
+)
 
 const nodeTones: Record<Node["state"], Tone> = {
   up: "good",
@@ -234,7 +249,7 @@ const Progress = ({ isAdvice, row }: { readonly row: Row; readonly isAdvice: boo
   const details = [
     problem,
     ...row.replicas.map(({ kept }) => kept),
-    ...row.replicas.map(({ health, name }) => health && isNotable(health) && describeHealth(name, health)),
+    ...row.replicas.map((one) => one.health && isNotable(one.health) && describeHealth(placeOf(one), one.health)),
     move && `${move.step} · ${duration(move.ageMs)}`,
     planned && `${isAdvice ? "advised" : "next"}: ${routeOf(planned)}`
   ]
@@ -242,6 +257,9 @@ const Progress = ({ isAdvice, row }: { readonly row: Row; readonly isAdvice: boo
     <>
       <State tone={groupTones[state]}>{move === undefined ? state : routeOf(move)}</State>{" "}
       <span class="why labels">{details.filter(Boolean).join(" · ")}</span>
+      <div class="on-phone">
+        <NamedChips row={row} replicas={row.replicas} />
+      </div>
     </>
   )
 }

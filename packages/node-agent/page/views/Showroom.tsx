@@ -27,7 +27,10 @@ const labelOf = (label: string, faults: ReadonlyArray<Fault>): string =>
 
 const set = (node: string, fault: Fault, isOn: boolean) =>
   ask(`dev/nodes/${node}/${fault}`, { method: isOn ? "POST" : "DELETE" }).then(readAgain, (error: unknown) => {
-    latestOutcome.value = { tone: "bad", text: sentence(failureOf(error).message) }
+    latestOutcome.value = {
+      tone: "bad",
+      text: `Could not ${isOn ? "begin" : "end"} that fault on ${node}: ${sentence(failureOf(error).message)}`
+    }
   })
 
 /** A switch for each node and fault. */

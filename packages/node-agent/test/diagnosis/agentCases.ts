@@ -122,6 +122,11 @@ export const agentCases = [
     [{ name: "rooms", processes: [{ node: "b", isFailing: true, shards: 0 }] }],
     "shards of rooms fail on b"
   ],
+  [
+    "shards.allDraining",
+    [{ name: "rooms", shards: 4, unowned: 4, processes: [{ node: "b", capacity: 1, condition: "draining" }] }],
+    "4 of the 4 shards of rooms have no owner, because every node that can run them is draining (b)"
+  ],
   ["shards.cannotAddOrDrop", planned({ drops: [{ node: "a", shard: 7 }] }), "cannot drop shard 7 on a"],
   ["replicas.noCoordinator", "no leader", "no leader"],
   ["replicas.hostFailing", round({}, {}, { problem: "its disk is full" }), "its disk is full"],

@@ -41,7 +41,12 @@ const storeOf = ({ groups }) => ({
     leader: replicas[0].name,
     alive: 3,
     needed: 2,
-    replicas: replicas.map(({ name, node, role }) => ({ id: name, agents: [node], role, answers: true }))
+    replicas: replicas.map(({ name, node, role }) => ({
+      id: name,
+      agents: role === "learner" ? [] : [node],
+      role,
+      answers: true
+    }))
   }))
 })
 
@@ -120,6 +125,69 @@ describe.skipIf(!hasBrowser)("the card of replicas", () => {
     assert.isFalse(await page.getByText("does not answer").isVisible())
     await page.getByText("Consequences").click()
     await sees(page, "does not answer")
+  })
+
+  it("keeps its last reading, with its age, while there is no coordinator", async () => {
+    const page = await openWith(platformOf(3, 5))
+    await sees(card(page, "Replicas"), "3 groups on 5 nodes")
+    const { replicas: _, ...status } = await page.evaluate(`fetch("v1/status").then((response) => response.json())`)
+    const findings = [{ code: "replicas.noCoordinator", summary: "no leader" }]
+    const json = { ...status, findings, problems: ["no leader"], backend: { engine: "etcd", groups: 0 } }
+    await page.route("**/v1/status", (route) => route.fulfill({ json }))
+    await page.route("**/v1/replicas", (route) =>
+      route.fulfill({ status: 503, contentType: "application/problem+json", json: { detail: "no leader" } })
+    )
+    await sees(page, /3 etcd groups \d+ s ago/)
+    await sees(card(page, "Replicas"), /This is \d+ s old: no leader/)
+    await sees(card(page, "Replicas"), "t2")
+    await sees(card(page, "Nodes").getByRole("columnheader"), /\d+ s ago/)
+    await page.reload()
+    await sees(card(page, "Replicas"), "Not available: no leader")
+    assert.notInclude(await page.locator("main").innerText(), "etcd group")
+  })
+
+  it("shows every replica's state and the Drain buttons on a phone, and names a learner by its node", async () => {
+    const report = platformOf(3, 5)
+    report.groups[0].replicas.push({ name: "n4.0000000b", node: "n4", role: "learner", isUp: true })
+    const page = await openWith(report)
+    await page.setViewportSize({ width: 375, height: 700 })
+    await sees(card(page, "Leader of group t0"), /^n4$/)
+    for (const part of [card(page, "Replicas").getByText("learner"), page.getByRole("button", { name: "Drain n1" })]) {
+      const { width, x } = await part.filter({ visible: true }).boundingBox()
+      assert.isAtMost(x + width, 375)
+    }
+    const holds = [{ kind: "replicas", name: "2 replicas", count: 2 }]
+    await page.route("**/drain", (route) => route.fulfill({ json: { holds } }))
+    await click(page, "Drain n1")
+    await sees(page, "This moves 2 replicas to other nodes.")
+    await click(page, "Cancel")
+    await page.route("**/drain", (route) => route.abort())
+    await click(page, "Drain n1")
+    await sees(page, "Could not check what this would do: the connection failed. Nothing was changed.")
+  })
+
+  it("calls a leader far only if the agents would move it", async () => {
+    const report = platformOf(1, 4)
+    const page = await openWith(report)
+    const [store, [leader, best]] = [storeOf(report), report.groups[0].replicas.map(({ name }) => name)]
+    for (const replica of store.groups[0].replicas) replica.writeMs = replica.id === leader ? 12 : 7
+    const before = { leader, best, leaderMillis: 12, bestMillis: 7 }
+    const explanation = { leader, gainMillis: 5, neededMillis: 83, summary: "a move needs at least 83 ms" }
+    const status = await page.evaluate(`fetch("v1/status").then((response) => response.json())`)
+    const answers = {
+      store,
+      status: { ...status, locality: { mode: "advise" } },
+      "locality/plan": { groups: [{ group: "t0", before }] },
+      "explain/group*": { explanation }
+    }
+    for (const [path, json] of Object.entries(answers))
+      await page.route(`**/v1/${path}`, (route) => route.fulfill({ json }))
+    await page.reload()
+    await sees(page, "a move needs at least 83 ms")
+    await sees(page, "The cluster is healthy")
+    before.target = best
+    explanation.neededMillis = 2
+    await sees(page, /t0 is far away: moving it would save 5(\.0)? ms/)
   })
 
   it("stays short with 1,000 groups on 50 nodes, and finds a group by its state or its node", async () => {

@@ -8,6 +8,7 @@ import { useEffect, useErrorBoundary, useState } from "preact/hooks"
 import { tick } from "../data/clock.ts"
 import { isStale, type Reading } from "../data/reading.ts"
 import { duration, sentence } from "./format.ts"
+import { keepFocus } from "./keepFocus.ts"
 import { Icon, Name, Note, State } from "./marks.tsx"
 
 interface FrameProps {
@@ -29,6 +30,7 @@ export const Frame = ({ alarm, children, navigation, pulse, server, subject, too
   const isAnswered = pulse.failure !== undefined && ![0, 500].includes(pulse.failure.status)
   const isSilent = !isAnswered && isStale(pulse, tick.value)
   const age = pulse.atMs === undefined ? undefined : duration(tick.value - pulse.atMs)
+  useEffect(keepFocus, [])
   useTitle([isSilent ? "No answer" : alarm, subject, "Coterie"].filter(Boolean).join(" · "))
   return (
     <>

@@ -8,6 +8,8 @@ import { Note } from "../parts/marks.tsx"
 
 interface FindShardProps {
   readonly space: string
+  /** How many shards it has. */
+  readonly count: number
   readonly wanted: string
   readonly onWanted: (text: string) => void
 }
@@ -17,11 +19,12 @@ const queryOf = (text: string): Record<string, string> =>
   /^\d+$/.test(text) ? { shard: text } : { key: text.replace(/^"(\d+)"$/, "$1") }
 
 /** A search field and its answer. */
-export const FindShard = ({ onWanted, space, wanted }: FindShardProps) => {
+export const FindShard = ({ count, onWanted, space, wanted }: FindShardProps) => {
   const [typed, setTyped] = useState(wanted)
   useEffect(() => setTyped(wanted), [wanted])
   const query = new URLSearchParams({ space, ...queryOf(wanted) }).toString()
-  const { data, failure } = useReading<ShardReport>(wanted === "" ? undefined : `v1/shard?${query}`)
+  const isTooLarge = Number(queryOf(wanted)["shard"]) >= count
+  const { data, failure } = useReading<ShardReport>(wanted === "" || isTooLarge ? undefined : `v1/shard?${query}`)
   return (
     <div>
       <h3>Why is it there?</h3>
@@ -34,7 +37,12 @@ export const FindShard = ({ onWanted, space, wanted }: FindShardProps) => {
         onChange={({ currentTarget }) => onWanted(currentTarget.value)}
       />
       <div class="answer">
-        {failure !== undefined && <Note tone="warn">{sentence(failure.message)}</Note>}
+        {isTooLarge && (
+          <Note tone="warn">
+            {space} has the shards 0 to {count - 1}. To look a number up as a key, put it in double quotes.
+          </Note>
+        )}
+        {failure !== undefined && <Note tone="warn">Could not look it up: {sentence(failure.message)}</Note>}
         {data !== undefined && "key" in queryOf(wanted) && <p>This key belongs to shard {data.shard}.</p>}
         {data?.sentences.map((text) => (
           <p key={text}>{sentence(text)}</p>

@@ -43,7 +43,7 @@ export const Space = ({ from, space }: { readonly space: ShardSpace; readonly fr
       />
       <div class="halves">
         <Arrivals space={shown} />
-        <FindShard space={space.name} wanted={wanted} onWanted={setWanted} />
+        <FindShard space={space.name} count={space.shards} wanted={wanted} onWanted={setWanted} />
       </div>
     </Card>
   )

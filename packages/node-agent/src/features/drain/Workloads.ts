@@ -38,6 +38,11 @@ export interface WorkloadSource {
   on(node: string, decided: Decided): Effect.Effect<ReadonlyArray<Workload>>
   /** Asked before a drain, which it may refuse, and for each report on one. */
   outlook?(node: string, decided: Decided): Effect.Effect<DrainOutlook>
+  /**
+   * The work that only this node can take, such as "the shards of rooms". An operator must then force its drain.
+   * `leaving` are the other nodes that are drained or stopping.
+   */
+  lastFor?(node: string, leaving: ReadonlySet<string>): Effect.Effect<string | undefined>
   /** What would keep a drain of the node from ending. `decommission` asks before its first step. */
   precheck?(node: string, decided: Decided): Effect.Effect<Pick<PartReport, "blockers" | "warnings">>
   /**

@@ -1,7 +1,7 @@
 /** Routes for operators' overrides: drains, pins and pauses. */
 import { NodeId } from "@coterie/membership"
 import { Schema } from "effect"
-import { HttpApi, HttpApiEndpoint, HttpApiGroup, HttpApiSchema, OpenApi } from "effect/http-api"
+import { HttpApi, HttpApiEndpoint, HttpApiError, HttpApiGroup, HttpApiSchema, OpenApi } from "effect/http-api"
 
 import { describe } from "../../api/parameters.ts"
 import { BalanceRefused, LeaderUnavailable, MutationRefused, NotThere } from "../../api/problems.ts"
@@ -10,6 +10,14 @@ import { NodeDrainReport, OverridesReport, VersionsReport } from "./responses.ts
 
 /** What every change of the overrides may fail with. */
 export const overrideRefusals = [MutationRefused, NotThere, LeaderUnavailable] as const
+
+/** The node is the last one that can take some work, and the drain was not forced. */
+export class LastNodeRefused extends HttpApiError.Problem<LastNodeRefused>()("LastNodeRefused", {
+  type: "urn:coterie:last-node",
+  status: 409,
+  title: "No other node can take the work"
+}) {}
+
 const member = { id: NodeId }
 const drainPath = "/v1/members/:id/drain"
 
@@ -44,9 +52,14 @@ export const OverridesApi = HttpApiGroup.make("steering")
     }).annotateMerge(describe("Whether a node is drained, and which workloads are still on it or would have to move.")),
     HttpApiEndpoint.post("drainNode", drainPath, {
       params: member,
+      query: { force: Schema.optionalKey(Schema.Literals(["true", "false"])) },
       success: NodeDrainReport.pipe(HttpApiSchema.status(202)),
-      error: [...overrideRefusals, BalanceRefused]
-    }).annotateMerge(describe("Move a node's work to other nodes, and give it no work until it is undrained.")),
+      error: [...overrideRefusals, BalanceRefused, LastNodeRefused]
+    }).annotateMerge(
+      describe(
+        "Move a node's work to other nodes, and give it no work until it is undrained. The last node that can take some work needs ?force=true."
+      )
+    ),
     HttpApiEndpoint.delete("undrainNode", drainPath, {
       params: member,
       success: NodeDrainReport,

@@ -2,7 +2,7 @@
 import { listed } from "@coterie/election/rules"
 import { Membership } from "@coterie/membership"
 import type { Decided, Decision } from "@coterie/rebalancer"
-import { DateTime, Effect } from "effect"
+import { DateTime, Effect, Schedule } from "effect"
 
 import { Caller } from "../../api/Caller.ts"
 import { jsonAnswer } from "../../api/jsonAnswer.ts"
@@ -22,6 +22,9 @@ export const decide = Effect.fnUntraced(function* (wanted: Wanted) {
   const decisions = yield* changeableDecisions
   return yield* Effect.mapError(decisions.decide({ ...wanted, ...(yield* askedBy) }), storeFailure)
 })
+
+/** Another operator's change may come between the check and the write. The check is then repeated. */
+export const recheck = Schedule.upTo(Schedule.jittered(Schedule.spaced("50 millis")), { duration: "5 seconds" })
 
 /** Who asks and why, as a decision records it. */
 export const askedBy = Caller.useSync(({ reason, who }) => ({

@@ -15,8 +15,9 @@ import { gather } from "../../runtime/peers/gather.ts"
 import { OverridesApi } from "./api.ts"
 import { storeBatch } from "./batch/storeBatch.ts"
 import { decide, override, overridesAnswer } from "./decide.ts"
+import { whyLastNode } from "./lastNode.ts"
 import { drainedAs, findNode } from "./nodeNames.ts"
-import { orderDrain, outlookOf, overridesForDrain, undrainNotesOf } from "./orderDrain.ts"
+import { orderDrain, outlookOf, overridesForDrain, requireOtherNode, undrainNotesOf } from "./orderDrain.ts"
 import { Overrides } from "./Overrides.ts"
 import { type NodeDrainReport, OverridesReport, type VersionsReport } from "./responses.ts"
 import { Workloads } from "./Workloads.ts"
@@ -38,11 +39,10 @@ export const serveOverrides = serve(OverridesApi, {
     if (id !== config.node.id && hasLivingAgent(member) && arePeersProven(config)) return yield* forwardTo(id)
     return jsonAnswer(yield* drainReport(id, yield* overridesForDrain))
   }),
-  drainNode: Effect.fnUntraced(function* ({ params: { id } }) {
+  drainNode: Effect.fnUntraced(function* ({ params: { id }, query: { force } }) {
     yield* memberNamed(id)
-    const decided = (yield* isLocalOnly(id))
-      ? yield* Effect.andThen((yield* Health).drain, overridesForDrain)
-      : yield* orderDrain(id)
+    const isForced = force === "true"
+    const decided = (yield* isLocalOnly(id)) ? yield* drainLocally(id, isForced) : yield* orderDrain(id, isForced)
     return jsonAnswer(yield* drainReport(id, decided), 202)
   }),
   undrainNode: Effect.fnUntraced(function* ({ params: { id } }) {
@@ -95,6 +95,12 @@ const isLocalOnly = Effect.fnUntraced(function* (node: string) {
   return node === (yield* Membership).self && (yield* Overrides).decisions === undefined
 })
 
+const drainLocally = Effect.fnUntraced(function* (self: string, isForced: boolean) {
+  const decided = yield* overridesForDrain
+  if (!isForced) yield* requireOtherNode(self, decided)
+  return yield* Effect.as((yield* Health).drain, decided)
+})
+
 /**
  * Returns the names whose drains it has ended. It looks for other names of the node only if the node is not drained
  * under its own.
@@ -123,9 +129,10 @@ const drainReport = Effect.fnUntraced(function* (id: string, decided: Decided) {
   const { members, self } = yield* Membership
   const workloads = yield* Workloads
   const member = (yield* members).find((known) => known.id === id)
-  const [holds, { notes, refusal }] = yield* Effect.all([workloads.on(id, decided), outlookOf(id, decided)], {
-    concurrency: 2
-  })
+  const [holds, { notes, refusal }, needsForce] = yield* Effect.all(
+    [workloads.on(id, decided), outlookOf(id, decided), whyLastNode(id, decided)],
+    { concurrency: 3 }
+  )
   const isDrained = decided.drained.includes(id)
   return {
     schema: "node-drain/v1",
@@ -138,6 +145,7 @@ const drainReport = Effect.fnUntraced(function* (id: string, decided: Decided) {
     holds,
     etaMs: isDrained ? yield* workloads.eta(id, holds) : undefined,
     refusal,
+    needsForce,
     notes
   } satisfies NodeDrainReport
 })

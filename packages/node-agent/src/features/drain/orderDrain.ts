@@ -1,23 +1,50 @@
 /** Orders a drain, unless a source of workloads refuses it. */
-import type { Decided } from "@coterie/rebalancer"
+import type { Decided, Decision } from "@coterie/rebalancer"
 import { Effect } from "effect"
 
 import { BalanceRefused } from "../../api/problems.ts"
-import { decide } from "./decide.ts"
+import { LastNodeRefused } from "./api.ts"
+import { askedBy, changeableDecisions, decide, recheck } from "./decide.ts"
+import { storeFailure } from "./intents/Intents.ts"
+import { refusalOfLast, whyLastNode } from "./lastNode.ts"
 import { Overrides } from "./Overrides.ts"
 import { type DrainOutlook, Workloads } from "./Workloads.ts"
 
 /**
  * Drains a node in the caller's name, and returns the confirmed overrides. Fails with `BalanceRefused` when the node's
- * work cannot leave.
+ * work cannot leave, and with `LastNodeRefused` when no other node could take it.
  */
-export const orderDrain = Effect.fnUntraced(function* (node: string) {
+export const orderDrain = Effect.fnUntraced(function* (node: string, isForced: boolean) {
   const { refusal, servers } = yield* outlookOf(node, yield* overridesForDrain)
   if (refusal !== undefined) return yield* new BalanceRefused({ detail: `${node} cannot be drained: ${refusal}` })
-  const decided = yield* decide({ _tag: "drain", node, ...(servers === undefined ? {} : { servers }) })
+  const drain = { _tag: "drain", node, ...(servers === undefined ? {} : { servers }) } as const
+  const decided = yield* isForced ? decide(drain) : decideUnlessLast(drain)
   for (const { afterDrain } of yield* (yield* Workloads).sources) yield* afterDrain ?? Effect.void
   return decided
 })
+
+export const requireOtherNode = Effect.fnUntraced(function* (node: string, decided: Decided) {
+  const why = yield* whyLastNode(node, decided)
+  if (why !== undefined) return yield* new LastNodeRefused({ detail: refusalOfLast(why, "--force (?force=true)") })
+})
+
+/** Two operators may drain the last two nodes at once, so the drain is stored only at the version that was checked. */
+const decideUnlessLast = Effect.fnUntraced(
+  function* (drain: Extract<Decision, { readonly _tag: "drain" }>) {
+    const decisions = yield* changeableDecisions
+    const before = yield* decisions.read
+    yield* requireOtherNode(drain.node, before)
+    const decision = { ...drain, ...(yield* askedBy) }
+    return yield* (
+      decisions.decideAll?.({ decisions: [decision], expectedVersion: before.version }) ?? decisions.decide(decision)
+    )
+  },
+  Effect.retry({
+    schedule: recheck,
+    while: (error) => error._tag === "DecisionRefused" && error.currentVersion !== undefined
+  }),
+  Effect.catchTag(["DecisionRefused", "DecisionsUnavailable"], (error) => Effect.fail(storeFailure(error)))
+)
 
 /** An outlook depends on other drains, which another agent may have ordered a moment ago. Only then is the leader asked. */
 export const overridesForDrain = Effect.gen(function* () {

@@ -36,6 +36,8 @@ export const NodeDrainReport = Schema.Struct({
   etaMs: Schema.optional(Schema.Finite),
   /** Why a drain would be refused, and what to do. */
   refusal: Schema.optional(Schema.String),
+  /** Why a drain would be refused unless it is forced: no other node can take some work. */
+  needsForce: Schema.optional(Schema.String),
   /** After an undrain: the names whose drains it took back; empty if the node was not drained. */
   undrained: Schema.optional(Schema.Array(Schema.String)),
   /** What a drain leads to in a Valkey Cluster, one sentence each. */

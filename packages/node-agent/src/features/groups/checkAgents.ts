@@ -74,7 +74,7 @@ export const checkAgents = (
       atOtherCluster,
       doubled: doubledIn(observations)
     }),
-    ...agentDown.find(dead.flatMap(({ id, isHostDown }) => (isHostDown ? [] : id)))
+    ...agentDown.find(dead.flatMap(({ id, isHostDown, isInDoubt }) => (isHostDown || isInDoubt === true ? [] : id)))
   ]
 
   const absent = new Set([...gone, ...rejected].map(({ id }) => id))

@@ -5,6 +5,7 @@ import type { Decided } from "@coterie/rebalancer"
 import { Effect } from "effect"
 
 import { NotThere, TargetUnfit } from "../../api/problems.ts"
+import { groupPhrase } from "../../core/groupPhrase.ts"
 import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
 import { livingAgents } from "../../runtime/peers/gather.ts"
 import type { Workload } from "../drain/responses.ts"
@@ -64,9 +65,26 @@ export const groupWorkloads = Effect.gen(function* () {
   return {
     kind,
     on,
+    // On a platform, the replicas can follow to any other node.
+    lastFor: (node, leaving) =>
+      isPlatform() ? Effect.undefined : Effect.provideContext(groupsNeeding(node, leaving), services),
     checkPin: (pin, decided) =>
       "group" in pin ? Effect.provideContext(checkGroupPin(pin.group, pin.node, decided), services) : Effect.undefined
   } satisfies WorkloadSource
+})
+
+/** The groups whose other voters are all leaving or down. A group of one has nowhere to go anyway. */
+const groupsNeeding = Effect.fnUntraced(function* (node: string, leaving: ReadonlySet<string>) {
+  const nodesOf = nodesOfReplica(yield* (yield* Membership).members)
+  const { groups } = yield* (yield* Groups).observer.situation
+  const names = groups.flatMap(({ group, replicas }) => {
+    const voters = replicas.filter(({ role }) => role !== "nonVoter")
+    const able = voters.filter((one) => one.answers !== false && !nodesOf(one).some((id) => leaving.has(id)))
+    return voters.length > 1 && able.length > 0 && able.every((one) => nodesOf(one).includes(node)) ? group : []
+  })
+  const [first, ...others] = names
+  if (first === undefined) return undefined
+  return others.length === 0 ? `the leadership of ${groupPhrase(first)}` : `the leadership of groups ${fewOf(names)}`
 })
 
 /**

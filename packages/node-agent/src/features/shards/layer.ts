@@ -41,6 +41,7 @@ export const shardsLayer = (config: RuntimeConfig) =>
         kind: "shards",
         isCounted: true,
         on: (node) => shardsOn(directory ?? noDirectory, node),
+        lastFor: (node, leaving) => shardsNeeding(directory ?? noDirectory, node, leaving),
         checkPin: (pin) =>
           "space" in pin ? Effect.as(checkShardPin(directory, pin), { node: pin.node }) : Effect.undefined
       })
@@ -107,6 +108,26 @@ const noDirectory: ShardDirectory["Service"] = {
 const shardsOn = Effect.fnUntraced(function* (directory: ShardDirectory["Service"], member: string) {
   const spaces = yield* Effect.orElseSucceed(directory.spaces, () => [])
   return spaces.flatMap((space) => workloadsOf(space, member))
+})
+
+/** The shards that no other process could run. A new coordinator may not have heard from all processes yet. */
+const shardsNeeding = Effect.fnUntraced(function* (
+  directory: ShardDirectory["Service"],
+  member: string,
+  leaving: ReadonlySet<string>
+) {
+  const read = Effect.orElseSucceed(directory.spaces, () => [])
+  let spaces = yield* read
+  for (let polls = 0; polls < 15 && spaces.some(({ collectingMs }) => collectingMs !== undefined); polls++)
+    spaces = yield* Effect.delay(read, "200 millis")
+  const names = spaces.flatMap(({ name, processes }) => {
+    const takers = processes.filter(
+      ({ capacity, condition, isFailing, node }) =>
+        capacity > 0 && (node === member || (condition !== "suspect" && isFailing !== true && !leaving.has(node)))
+    )
+    return takers.length === 1 && takers[0]?.node === member ? name : []
+  })
+  return names.length === 0 ? undefined : `the shards of ${listed(names)}`
 })
 
 /** A drain also waits until the member's standbys have been replaced, as far as they can be. */

@@ -1,4 +1,4 @@
-/** Reports shards that keep failing in the status, as the coordinator knows them. */
+/** Reports shards that keep failing or have no owner in the status, as the coordinator knows them. */
 import { applyRules } from "@coterie/election/rules"
 import { Membership } from "@coterie/membership"
 import type { ShardDirectory } from "@coterie/rebalancer"

@@ -40,7 +40,7 @@ describe("steering the cluster", () => {
     )
   )
 
-  it.live("counts the shards that a program runs which embeds the agent", () =>
+  it.live("counts the shards of a program that embeds the agent, and drains their last node only if forced", () =>
     withAgent((send) =>
       Effect.gen(function* () {
         const { election, membership, reachability } = yield* AgentServices
@@ -62,6 +62,19 @@ describe("steering the cluster", () => {
             schedule: Schedule.spaced("50 millis")
           })
         )
+        const why = "n1 is the last node that can take the shards of rooms"
+        assert.include((yield* send("/v1/members/n1/drain")).body, { needsForce: why })
+        const batch = (force) => json("POST", { changes: [{ action: "drain", node: "n1", force }] })
+        for (const { body, status } of [
+          yield* send("/v1/members/n1/drain", json("POST")),
+          yield* send("/v1/members/n1/drain?force=false", json("POST")),
+          yield* send("/v1/steering/batch", batch(false))
+        ])
+          assert.match(`${status} ${body.detail}`, new RegExp(`^409 ${why}; undrain or start another node`))
+        assert.isEmpty((yield* send("/v1/steering")).body.drained)
+
+        assert.strictEqual((yield* send("/v1/steering/batch", batch(true))).status, 200)
+        assert.strictEqual((yield* send("/v1/members/n1/drain", json("POST"))).status, 202)
       }).pipe(Effect.scoped)
     )
   )

@@ -56,7 +56,7 @@ const pidIn = (file) => JSON.parse(readFileSync(file, "utf8")).process?.pid
 /** `boot` ends the agent and starts the next one, with other keys if it gets any. The replicas end with the test. */
 export const machine = async ({ kind, program }, given = {}) => {
   const folder: string = given.folder ?? (await forTest(temporaryFolder))
-  const directory = join(folder, "replicas")
+  const directory = given.host?.directory ?? join(folder, "replicas")
   const ports = await portRange(given.portCount ?? 12)
   const pathOf = ({ group, name }, file = "") => join(directory, `${group}@${name}`, file)
   const isOurs = (pid) => isAlive(pid) && readlinkSync(`/proc/${pid}/cwd`).startsWith(folder)

@@ -1,6 +1,6 @@
 /** The snapshots of an rqlite that does not sync them. The trial of replicas cuts the power for real. */
 import { execFileSync } from "node:child_process"
-import { globSync, mkdirSync } from "node:fs"
+import { globSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs"
 
 import { requireCapability } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
@@ -8,16 +8,20 @@ import { Effect } from "effect"
 
 import { temporaryFolder } from "../../temporaryFolder.ts"
 import { holds, rqlite } from "./engines.ts"
-import { backupOf, forTest, machine, until } from "./machine.ts"
+import { backupOf, forTest, machine, powerCut, until } from "./machine.ts"
 
 const run = (...words) => execFileSync(words[0], words.slice(1), { encoding: "utf8" })
 
-const onDisk = async (type: "ext4" | "tmpfs") => {
+const onDisk = async (type: "ext4" | "overlay" | "tmpfs") => {
   const folder: string = await forTest(temporaryFolder)
   const directory = `${folder}/disk`
   mkdirSync(directory)
   if (type === "ext4") run("mkfs.ext4", "-q", `${folder}/image`, "200M")
-  const mount = Effect.sync(() => run("mount", "-t", type, type === "ext4" ? `${folder}/image` : type, directory))
+  const layers = ["lowerdir", "upperdir", "workdir"].map((name) => `${name}=${mkdtempSync(`${folder}/${name}`)}`)
+  const options = type === "overlay" ? ["-o", layers.join()] : []
+  const mount = Effect.sync(() =>
+    run("mount", ...options, "-t", type, type === "ext4" ? `${folder}/image` : type, directory)
+  )
   await forTest(Effect.acquireRelease(mount, () => Effect.sync(() => run("umount", "--lazy", directory))))
   const node = await machine(rqlite, { folder, host: { directory } })
   const snapshotsOf = ({ name }) => `${directory}/acme@${name}/data/rsnapshots`
@@ -49,11 +53,30 @@ describe.skipIf(!rqlite.available || !requireCapability("root", "rqlite's snapsh
     assert.isUndefined((await node.stateOf(first)).powerCutRisk)
   })
 
-  it("runs on another file system too, and its host reports the risk", async () => {
-    const { node } = await onDisk("tmpfs")
-    const replica = await node.found("first")
-    await rqlite.write(replica, "a")
+  it("reports why a power cut could lose writes, unless the profile accepts that or the disk is in memory", async () => {
+    const risks = async (node, replica) =>
+      [(await node.host.founder.programs())[0], await node.stateOf(replica)].map((one) => one.powerCutRisk)
+    const [{ node: inMemory }, { node }] = [await onDisk("tmpfs"), await onDisk("overlay")]
+    const [exempt, replica] = [await inMemory.found("first"), await node.found("first")]
     await until("the risk", async () => (await node.stateOf(replica)).powerCutRisk !== undefined)
-    assert.include(await node.stateOf(replica), { isRunning: true, powerCutRisk: "the file system is not ext4" })
+    assert.deepStrictEqual(await risks(node, replica), Array(2).fill("the file system is neither ext4 nor XFS"))
+    assert.deepStrictEqual(await risks(inMemory, exempt), [undefined, undefined])
+    await node.boot({ profiles: { default: { program: rqlite.program, acceptPowerCutLoss: true } } })
+    await rqlite.write(replica, "a")
+    assert.deepStrictEqual(await risks(node, replica), [undefined, undefined])
+  })
+
+  it("gives a snapshot the size that a power cut has kept from it", async () => {
+    const { node, snapshotsOf } = await onDisk("tmpfs")
+    const first = await node.found("first")
+    await rqlite.write(first, "a")
+    await rqlite.backup(first)
+    const [file] = globSync(`${snapshotsOf(first)}/*/meta.json`)
+    const whole = readFileSync(file, "utf8")
+    await powerCut(node, first)
+    writeFileSync(file, whole.replace(/"Size":[1-9]\d*/, '"Size":0'))
+    assert.notStrictEqual(readFileSync(file, "utf8"), whole)
+    await node.boot()
+    await until("the size", () => readFileSync(file, "utf8") === whole)
   })
 })

@@ -43,6 +43,10 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
     cpu: 0,
     /** If set before the agents start, the engine has a diagnosis, which finds the members on these nodes damaged. */
     damaged: undefined as string[] | undefined,
+    /** If set before the agents start, the hosts can suspend replicas, and add their names here. */
+    suspended: undefined as string[] | undefined,
+    /** The last entry that every replica has applied. */
+    applied: undefined as number | undefined,
     /** What the diagnosis finds besides, by group. */
     findings: {} as Record<string, object>,
     /** If set, the engine copies these flags and leaves out these listeners. */
@@ -144,7 +148,17 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
     )
     const { term } = group
     const alarms = state.alarms[name]
-    return Effect.succeed({ group: name, self, leader, term, voters, nonVoters, electing: false, alarms })
+    return Effect.succeed({
+      group: name,
+      self,
+      leader,
+      term,
+      voters,
+      nonVoters,
+      electing: false,
+      alarms,
+      applied: state.applied
+    })
   }
   const inspect = (node: string, { groups: asked = [...groups.keys()], maxAge }) =>
     Effect.sync(() => {
@@ -274,6 +288,7 @@ export const makeMemoryPlatform = (joinsAs: "learner" | "voter") => {
     return {
       ...methods,
       founder,
+      suspendWhileHung: state.suspended && (async (some) => void state.suspended.push(...some.map(({ name }) => name))),
       tenants: state.tenantHosts?.includes(node) === true ? tenants : undefined,
       backups: state.backups?.[node],
       forwarder: state.forwarders?.[node],

@@ -1,4 +1,4 @@
-/** A machine's data disk: ext4 on a loop device, which the kernel releases when the seed's namespaces end. */
+/** A machine's data disk: ext4 or XFS on a loop device, which the kernel releases when the seed's namespaces end. */
 import { execFileSync, spawnSync } from "node:child_process"
 import fs from "node:fs"
 import { join } from "node:path"
@@ -19,20 +19,32 @@ export const thawDisks = (folder: string): void => {
   }
 }
 
+export interface DiskKind {
+  /** It cannot turn read-only, or lose its power. */
+  readonly isXfs?: boolean
+  readonly canStall?: boolean
+}
+
 /** Create it before its machine boots. */
 export class DataDisk {
   /** Where the trial sees it, whether its machine has mounted it or not. */
   readonly path: string
   isDead: boolean = false
   readonly #image: string
+  readonly #isXfs: boolean
+  /** It holds the image, so freezing it stalls the device and not the file system on it. */
+  readonly #below: DataDisk | undefined
   #device: string
 
-  constructor(path: string, megabytes: number) {
+  constructor(path: string, megabytes: number, { canStall = false, isXfs = false }: DiskKind = {}) {
     this.path = path
-    this.#image = `${path}.image`
+    this.#isXfs = isXfs
+    this.#below = canStall ? new DataDisk(`${path}-below`, 2 * megabytes) : undefined
+    this.#image = this.#below === undefined ? `${path}.image` : join(this.#below.path, "image")
     fs.mkdirSync(path, { recursive: true })
+    if (isXfs) run("mkfs.xfs", "-q", "-d", `file,name=${this.#image},size=${megabytes}m`)
     // The replicas run as root, so no blocks are reserved for it.
-    run("mkfs.ext4", "-q", "-m", "0", this.#image, `${megabytes}M`)
+    else run("mkfs.ext4", "-q", "-m", "0", this.#image, `${megabytes}M`)
     this.#device = this.#mount("")
   }
 
@@ -66,7 +78,7 @@ export class DataDisk {
 
   /** Returns the device. */
   #mount(options: string): string {
-    run("mount", "-o", `loop,errors=remount-ro${options}`, this.#image, this.path)
+    run("mount", "-o", this.#isXfs ? "loop" : `loop,errors=remount-ro${options}`, this.#image, this.path)
     return run("findmnt", "--noheadings", "--output", "SOURCE", "--mountpoint", this.path)
   }
 
@@ -93,10 +105,23 @@ export class DataDisk {
     }
   }
 
+  /** The device completes no write, while the file system still accepts some in memory. Returns the repair. */
+  stall(): () => void {
+    if (this.#below === undefined) throw new Error(`${this.path} cannot stall`)
+    return this.#below.freeze()
+  }
+
   /** Takes all free space, and any that is freed later. Returns the repair. */
   fill(): () => void {
     const ballast = join(this.path, "ballast")
-    const take = () => spawnSync("fallocate", ["--length", String(fs.statSync(this.#image).size), ballast])
+    const take = () => {
+      if (!this.#isXfs) return void spawnSync("fallocate", ["--length", String(fs.statSync(this.#image).size), ballast])
+      // XFS allocates nothing of a request that is too large.
+      for (let bytes = 2 ** 30; bytes >= 4096; bytes /= 2) {
+        const offset = fs.statSync(ballast, { throwIfNoEntry: false })?.size ?? 0
+        spawnSync("fallocate", ["--offset", String(offset), "--length", String(bytes), ballast])
+      }
+    }
     take()
     const timer = setInterval(take, 1000)
     return () => {

@@ -21,7 +21,7 @@ import type {
   Noise,
   Usage
 } from "./core/judge.ts"
-import { type Fault, isUnattended } from "./core/planSteps.ts"
+import { diskKindOf, type Fault, isUnattended } from "./core/planSteps.ts"
 import { Machine, type Running } from "./Machine.ts"
 import { type SeedJob, Site } from "./Site.ts"
 
@@ -375,8 +375,8 @@ export class Fleet {
     const megabytes = 500 * (plan.groups + 1)
     const hasOneDisk = plan.hasThreeMachines === true
     if (hasOneDisk || plan.hasPowerCuts === true || plan.steps.some(({ kind }) => kind === "hungDisk"))
-      machine.addSystemDisk(megabytes)
-    if (!hasOneDisk && isUnattended(plan)) machine.addDataDisk(megabytes)
+      machine.addSystemDisk(megabytes, hasOneDisk ? diskKindOf(plan) : {})
+    if (!hasOneDisk && isUnattended(plan)) machine.addDataDisk(megabytes, diskKindOf(plan))
     this.machines.push(machine)
     this.#byId.set(machine.id, machine)
     this.site.install(machine, voters)

@@ -10,7 +10,7 @@ import type { Replica } from "@coterie/rebalancer"
 import { EngineProcess, pollUntil } from "@coterie/tools-engines"
 
 import { Program } from "../../harness/Program.ts"
-import { DataDisk } from "./DataDisk.ts"
+import { DataDisk, type DiskKind } from "./DataDisk.ts"
 
 /** A replica's process, as the kernel shows it. */
 export interface Running extends Replica {
@@ -119,8 +119,8 @@ export class Machine {
    * It holds the agent's state and the backups, and without a data disk also the replicas. Call it before the first
    * boot.
    */
-  addSystemDisk(megabytes: number): void {
-    this.#systemDisk = new DataDisk(join(this.#disk, "lib"), megabytes)
+  addSystemDisk(megabytes: number, kind?: DiskKind): void {
+    this.#systemDisk = new DataDisk(join(this.#disk, "lib"), megabytes, kind)
     fs.mkdirSync(this.pathOf("replicas"), { recursive: true })
     execFileSync("sync", ["--file-system", this.#systemDisk.path])
   }
@@ -140,8 +140,8 @@ export class Machine {
   }
 
   /** Without any disk, its data directory is on the trial's own file system. Call it before the first boot. */
-  addDataDisk(megabytes: number): void {
-    this.#dataDisk = new DataDisk(join(this.#disk, "data"), megabytes)
+  addDataDisk(megabytes: number, kind: DiskKind): void {
+    this.#dataDisk = new DataDisk(join(this.#disk, "data"), megabytes, kind)
   }
 
   /** Rejects if anything has been created in the disk's place. */

@@ -8,6 +8,7 @@ import fs from "node:fs"
 import { connect } from "node:net"
 import { setTimeout as pause } from "node:timers/promises"
 
+import { longestGap } from "../../harness/latencies.ts"
 import { replaceAfterMs } from "../core/planSeed.ts"
 import { lackOfVotes } from "./accidents.ts"
 import { valuesIn } from "./auditBackups.ts"
@@ -79,6 +80,11 @@ const killRepeatedly = async ({ fleet, group, machine, victim }: Scene): Promise
   return { effect: "it was shown as unstable" }
 }
 
+const stallDevice = async ({ machine }: Scene): Promise<Course> => ({
+  effect: "the device of its data stalled",
+  repair: machine.dataDisk.stall()
+})
+
 const ailments: Record<AilmentKind, (scene: Scene) => Promise<Course>> = {
   brieflyFullDisk: fillDisk,
   failedCommits: (scene) => {
@@ -91,6 +97,8 @@ const ailments: Record<AilmentKind, (scene: Scene) => Promise<Course>> = {
     effect: "its data and its agent's state hung",
     repair: machine.freezeDisks()
   }),
+  stalledExt4: stallDevice,
+  stalledXfs: stallDevice,
   cutOff: async ({ fleet, machine }) => ({ effect: "only clients reached it", repair: fleet.cut(machine) })
 }
 
@@ -142,11 +150,13 @@ const outlast = async (scene: Scene, course: Course): Promise<number> => {
 
 const fillsDisk = (kind: AilmentKind): boolean => kind === "brieflyFullDisk" || kind === "failedCommits"
 
+const stallsDevice = (kind: AilmentKind): boolean => kind === "stalledExt4" || kind === "stalledXfs"
+
 /** A leader with a full disk reports its failures to the client, so only a follower can drop an acknowledged write. */
 const chooseScene = async (fleet: Fleet, kind: AilmentKind, choice: number, plan: Plan): Promise<Scene> => {
   const group = itemOf([...fleet.groups.values()], choice)
   const leaderFirst = await fleet.replicasOf(group.name, itemOf(fleet.machinesOn, 0))
-  const victim = itemOf(leaderFirst.slice(fillsDisk(kind) ? 1 : 0), choice)
+  const victim = itemOf(leaderFirst.slice(fillsDisk(kind) ? 1 : 0), stallsDevice(kind) ? 0 : choice)
   if (kind === "damagedPage")
     await fleet.until(`the file of ${victim.name} stays small`, async () => {
       const { size } = new Set(valuesIn(fs.readFileSync(fileOf(victim, fleet.engine.databaseFile))))
@@ -171,7 +181,9 @@ const endure = async (scene: Scene, kind: AilmentKind): Promise<void> => {
   if (course.repair === undefined) fleet.beginOutage(machine)
   const wholeMs = await (course.repair === undefined ? untilWhole : outlast)(scene, course)
   clearInterval(timer)
-  fleet.healings.push({ kind, node: machine.id, effect: course.effect, portMs, groupsMs: wholeMs - startMs })
+  const pauses = [...fleet.groups.values()].map(({ tenant }) => longestGap(tenant.acknowledgedMs, startMs, wholeMs))
+  const pauseMs = kind === "hungDisk" || stallsDevice(kind) ? Math.max(...pauses) : undefined
+  fleet.healings.push({ kind, node: machine.id, effect: course.effect, portMs, pauseMs, groupsMs: wholeMs - startMs })
   await untilPortsOpen(scene)
   await fleet.until("the agents did not keep their voters", () => lackOfVotes(fleet))
 }

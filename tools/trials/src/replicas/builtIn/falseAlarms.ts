@@ -1,5 +1,6 @@
 /** What looks like damage, but singles out no replica. The agents must mark none, and delete none. */
 import { spawn } from "node:child_process"
+import { writeFile } from "node:fs/promises"
 import { availableParallelism } from "node:os"
 import { setTimeout as pause } from "node:timers/promises"
 
@@ -91,5 +92,41 @@ export const makeNoise = (fleet: Fleet, { engine, noiseMinutes = 10 }: Plan): Pr
     }
     for (const spinner of spinners) spinner.kill()
     const story = `${stopWrites()} failing writes, ${stopReads()} long reads, and ${rounds} elections and rolling restarts`
+    return { story }
+  })
+
+const termAt = async ({ site }: Fleet, engine: Plan["engine"], url: string): Promise<number> =>
+  engine === "etcd"
+    ? Number((await site.askEngine<{ raftTerm: string }>(`${url}/v3/maintenance/status`, {})).raftTerm)
+    : (await site.askEngine<{ store: { raft: { term: number } } }>(`${url}/status`)).store.raft.term
+
+/** The device of a leader takes writes only once a second. No agent may take that for a hang. */
+export const slowDown = (fleet: Fleet, { engine, noiseMinutes = 10 }: Plan): Promise<void> =>
+  witness(fleet, { story: "a slow disk" }, async () => {
+    const group = itemOf([...fleet.groups.keys()], 0)
+    const { name, url } = itemOf(await fleet.replicasOf(group, itemOf(fleet.machines, 0)), 0)
+    const machine = fleet.machineOf(name)
+    const termBefore = await termAt(fleet, engine, url)
+    const endMs = fleet.timeline.now() + noiseMinutes * 60_000
+    const syncs: Array<number> = []
+    const measure = async () => {
+      while (fleet.timeline.now() < endMs) {
+        const startMs = fleet.timeline.now()
+        await writeFile(`${machine.dataDisk.path}/timed`, "x", { flush: true })
+        syncs.push(fleet.timeline.now() - startMs)
+        await pause(50)
+      }
+    }
+    const measuring = measure()
+    while (fleet.timeline.now() < endMs) {
+      await pause(1000).finally(machine.dataDisk.stall())
+      await pause(20)
+    }
+    await measuring
+    const elections = (await termAt(fleet, engine, url)) - termBefore
+    const sorted = syncs.toSorted((one, other) => one - other)
+    const [median, longest] = [itemOf(sorted, sorted.length >> 1), Math.max(...sorted)].map(Math.round)
+    const story = `${noiseMinutes} min of a slow disk (a sync took ${median} ms, and ${longest} ms at most) with ${elections} elections`
+    if (machine.logged("replicas.suspend").length > 0) throw new Error(`${name} was suspended in ${story}`)
     return { story }
   })

@@ -9,11 +9,12 @@ type Result = SeedResult<Plan, History>
 
 const describeStep = ({ fault, kind }: Step): string => (fault === undefined ? kind : `${kind} with a ${fault.kind}`)
 
-const describeHealing = ({ agentsMs, effect, groupsMs, kind, node, portMs }: Healing): string => {
+const describeHealing = ({ agentsMs, effect, groupsMs, kind, node, pauseMs, portMs }: Healing): string => {
   const whole = `the groups were whole after ${seconds(groupsMs)}`
   const port = portMs === undefined ? "stayed open" : `closed after ${seconds(portMs)}`
+  const pause = pauseMs === undefined ? "" : `writes paused for ${seconds(pauseMs)}, `
   return agentsMs === undefined
-    ? `${kind} at ${node}: ${effect}; its port ${port}, and ${whole}`
+    ? `${kind} at ${node}: ${effect}; ${pause}its port ${port}, and ${whole}`
     : `${kind} at ${node}: ${whole}, and the agents after ${seconds(agentsMs)}`
 }
 

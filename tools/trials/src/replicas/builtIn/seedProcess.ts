@@ -13,7 +13,7 @@ import { auditIsolation } from "./auditIsolation.ts"
 import { auditDrift, auditStatus } from "./auditStatus.ts"
 import type { History } from "./core/judge.ts"
 import { isAccident, isAilment, isFullDisk, isPowerCut, isUnattended } from "./core/planSteps.ts"
-import { makeNoise } from "./falseAlarms.ts"
+import { makeNoise, slowDown } from "./falseAlarms.ts"
 import { Fleet } from "./Fleet.ts"
 import { fillDisks } from "./fullDisks.ts"
 import { startNetwork } from "./Machine.ts"
@@ -32,6 +32,7 @@ const runSteps = async (fleet: Fleet): Promise<void> => {
     timeline.note(`step: ${step.kind}`)
     const { choice, fault, kind } = step
     if (kind === "noise") await makeNoise(fleet, plan)
+    else if (kind === "slowDisk") await slowDown(fleet, plan)
     else if (isFullDisk(kind)) await fillDisks(fleet, kind, choice, fault)
     else if (isAilment(kind)) await ail(fleet, kind, choice, plan)
     else if (isAccident(kind)) await suffer(fleet, kind, choice)

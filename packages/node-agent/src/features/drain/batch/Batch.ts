@@ -24,12 +24,14 @@ export type Place =
 const ifExists = Schema.optionalKey(Schema.Boolean)
 /** Keeps a pin or a pause that exists, instead of replacing it. */
 const ifNotExists = Schema.optionalKey(Schema.Boolean)
+/** Drains even the last node that can take some work. */
+const force = Schema.optionalKey(Schema.Boolean)
 
 const pin = { action: Schema.Literal("pin"), node: NodeId, ifNotExists }
 const unpin = { action: Schema.Literal("unpin"), ifExists }
 
 export const Change = Schema.Union([
-  Schema.Struct({ action: Schema.Literal("drain"), node: NodeId, ifExists }),
+  Schema.Struct({ action: Schema.Literal("drain"), node: NodeId, ifExists, force }),
   Schema.Struct({ action: Schema.Literal("undrain"), node: NodeId, ifExists }),
   Schema.Struct({ ...pin, ...places[0] }),
   Schema.Struct({ ...pin, ...places[1] }),

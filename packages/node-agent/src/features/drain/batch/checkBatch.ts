@@ -7,8 +7,10 @@ import { decide } from "@coterie/rebalancer/internal/core/decided"
 import { Clock, Effect } from "effect"
 
 import { BalanceRefused, NotThere } from "../../../api/problems.ts"
+import { LastNodeRefused } from "../api.ts"
 import { nameOfPin, pinOf, pinOfSlot } from "../core/pins.ts"
 import { notPinned } from "../decide.ts"
+import { refusalOfLast, whyLastNode } from "../lastNode.ts"
 import { drainedAs, findNode } from "../nodeNames.ts"
 import { outlookOf } from "../orderDrain.ts"
 import { Workloads } from "../Workloads.ts"
@@ -75,10 +77,11 @@ const checkChange = Effect.fnUntraced(function* (change: Change, decided: Decide
 })
 
 const checkNode = Effect.fnUntraced(function* (
-  { action, ifExists, node }: ChangeOf<"drain" | "undrain">,
+  change: ChangeOf<"drain" | "undrain">,
   decided: Decided,
   later: ReadonlyArray<Change>
 ) {
+  const { action, ifExists, node } = change
   const aliases = action === "undrain" && !decided.drained.includes(node) ? yield* drainedAs(node, decided) : []
   if (aliases.length === 0) {
     const found = yield* Effect.result(findNode(node, decided))
@@ -87,7 +90,9 @@ const checkNode = Effect.fnUntraced(function* (
   // Of the drains and undrains of one node, the last one counts.
   if (later.some((other) => (other.action === "drain" || other.action === "undrain") && other.node === node))
     return { decisions: [], notes: [] } satisfies Checked
-  return yield* action === "drain" ? checkDrain(node, decided) : Effect.succeed(undrains(node, aliases, decided))
+  return yield* change.action === "drain"
+    ? checkDrain(change, decided)
+    : Effect.succeed(undrains(node, aliases, decided))
 })
 
 const undrains = (node: string, aliases: ReadonlyArray<string>, { drained }: Decided): Checked => ({
@@ -100,9 +105,11 @@ const undrains = (node: string, aliases: ReadonlyArray<string>, { drained }: Dec
         : [`${node} was not drained`]
 })
 
-const checkDrain = Effect.fnUntraced(function* (node: string, decided: Decided) {
+const checkDrain = Effect.fnUntraced(function* ({ force, node }: ChangeOf<"drain">, decided: Decided) {
   const { refusal, servers } = yield* outlookOf(node, decided)
   if (refusal !== undefined) return yield* new BalanceRefused({ detail: `${node} cannot be drained: ${refusal}` })
+  const why = force === true ? undefined : yield* whyLastNode(node, decided)
+  if (why !== undefined) return yield* new LastNodeRefused({ detail: refusalOfLast(why, "FORCE (force: true)") })
   return only({ _tag: "drain", node, ...(servers === undefined ? {} : { servers }) })
 })
 

@@ -1,20 +1,17 @@
 /** Checks a batch against the leader's decisions. The leader stores the batch if its decisions have not changed since. */
 import { Membership } from "@coterie/membership"
 import type { Decided, Decision } from "@coterie/rebalancer"
-import { Effect, Schedule } from "effect"
+import { Effect } from "effect"
 
 import { leaderUnavailable, MutationRefused } from "../../../api/problems.ts"
 import { asOf } from "../../../api/responses.ts"
 import { Health } from "../../../Health.ts"
-import { askedBy, changeableDecisions } from "../decide.ts"
+import { askedBy, changeableDecisions, recheck } from "../decide.ts"
 import { outlookOf, undrainNotesOf } from "../orderDrain.ts"
 import { reasonsIn } from "../responses.ts"
 import { Workloads } from "../Workloads.ts"
 import { type Batch, BatchRefused, type BatchReport, BatchUnconfirmed } from "./Batch.ts"
 import { checkBatch } from "./checkBatch.ts"
-
-/** Another operator's change may come between the check and the write. The batch is then checked again. */
-const recheck = Schedule.upTo(Schedule.jittered(Schedule.spaced("50 millis")), { duration: "5 seconds" })
 
 /** Returns when the batch is stored. After `BatchUnconfirmed` it may have been stored; after any other error it was not. */
 export const storeBatch = Effect.fnUntraced(function* (batch: Batch) {

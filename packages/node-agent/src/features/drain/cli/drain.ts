@@ -8,6 +8,7 @@ import { nodeId } from "../../../cli/nodeId.ts"
 import { note, printReport } from "../../../cli/print/output.ts"
 import { OverridesApi } from "../api.ts"
 import { nameOfPin } from "../core/pins.ts"
+import { refusalOfLast } from "../lastNode.ts"
 import { NodeDrainReport, OverridesReport, reasonsIn } from "../responses.ts"
 import { awaitEmpty, describeWorkloads } from "./awaitEmpty.ts"
 import { whileDrained } from "./whileDrained.ts"
@@ -34,17 +35,19 @@ export const askOverrides = <
 export interface Drain {
   readonly node: Option.Option<string>
   readonly dryRun: boolean
+  readonly force: boolean
   readonly wait: boolean
 }
 
 /** Drains a node; without one, says what is drained, pinned and paused. */
-export const drainNode = Effect.fnUntraced(function* ({ dryRun, node, wait }: Drain) {
+export const drainNode = Effect.fnUntraced(function* ({ dryRun, force, node, wait }: Drain) {
   if (Option.isNone(node)) return yield* showOverrides
   const id = yield* nodeId(node.value)
   const params = { id }
   const poll = askOverrides(OverridesApi, (agent) => agent.steering.nodeDrain({ params }))
-  if (dryRun) return yield* showDryRun(id, yield* poll)
-  const begun = yield* askOverrides(OverridesApi, (agent) => agent.steering.drainNode({ params }))
+  if (dryRun) return yield* showDryRun(id, yield* poll, force)
+  const query = force ? ({ force: "true" } as const) : {}
+  const begun = yield* askOverrides(OverridesApi, (agent) => agent.steering.drainNode({ params, query }))
   // While work is still there, the notes say what will happen. That is of no use after the wait.
   if (wait && hasCounted(begun)) yield* Effect.forEach(begun.notes ?? [], note)
   const report = wait
@@ -61,19 +64,21 @@ export const drainNode = Effect.fnUntraced(function* ({ dryRun, node, wait }: Dr
     })
 })
 
-const showDryRun = Effect.fnUntraced(function* (id: string, report: NodeDrainReport) {
-  const { holds, notes = [], refusal } = report
+const showDryRun = Effect.fnUntraced(function* (id: string, report: NodeDrainReport, isForced: boolean) {
+  const { holds, needsForce, notes = [], refusal } = report
+  const last = needsForce === undefined || isForced ? undefined : refusalOfLast(needsForce, "--force")
+  const obstacle = refusal === undefined ? last : `${id} cannot be drained: ${refusal}`
   const leaving = holds.filter(({ stays }) => stays === undefined)
   const staying = holds.filter(({ stays }) => stays !== undefined)
   const lines = [
     `a drain of ${id} would move ${leaving.length === 0 ? "nothing" : describeWorkloads(leaving)}`,
     ...(staying.length === 0 ? [] : [`${describeWorkloads(staying)} would stay`]),
     ...reasonsIn(holds),
+    ...(needsForce === undefined ? [] : [`warning: ${needsForce}`]),
     ...notes
   ]
-  yield* printReport(NodeDrainReport, report, () => (refusal === undefined ? lines : []))
-  if (refusal === undefined) return
-  return yield* refusedError(`${id} cannot be drained: ${refusal}`)
+  yield* printReport(NodeDrainReport, report, () => (obstacle === undefined ? lines : []))
+  if (obstacle !== undefined) return yield* refusedError(obstacle)
 })
 
 /** Lets a node have work again. */

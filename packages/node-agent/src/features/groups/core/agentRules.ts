@@ -70,14 +70,17 @@ const missing = rule({
   level: "problem",
   detect: ({ gone }: AgentFacts) =>
     gone.flatMap((agent) =>
-      isRunning(agent) || agent.unwatched.length === 0 ? [] : [{ ...about(agent.id), replicas: agent.unwatched }]
+      isRunning(agent) || agent.unwatched.length === 0
+        ? []
+        : [{ ...about(agent.id), replicas: agent.unwatched, isInDoubt: agent.isInDoubt }]
     ),
   summary: ({ replicas }) =>
     `${listed(replicas)} ${replicas.length === 1 ? "has no live agent, so its" : "have no live agent, so their"} leaders are not moved`,
-  remedy: ({ subject }) => `start agent ${subject}`,
+  remedy: ({ isInDoubt, subject }) =>
+    isInDoubt === true ? `wait until agent ${subject} responds again or is declared dead` : `start agent ${subject}`,
   page: {
     meaning: "An engine node runs without its agent. Only that agent can transfer the groups that the node leads.",
-    seen: "The agent is dead or has left, and the engine node still responds.",
+    seen: "The agent is dead, is not responding or has left, and the engine node still responds.",
     remedy: "Start the agent."
   }
 })

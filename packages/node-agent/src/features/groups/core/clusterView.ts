@@ -14,6 +14,8 @@ export interface GoneAgent {
   readonly replicas: ReadonlyArray<string>
   /** What answers at its address, if it is not the agent, such as "N1 lives there, not n1". */
   readonly instead?: string | undefined
+  /** It is only suspected, or is starting or stopping, so nobody should be told to start it. */
+  readonly isInDoubt?: boolean | undefined
   /** The agent is running but rejects this node's messages. */
   readonly refuses?: boolean | undefined
   /** Why it refuses, unless the two have no key in common. */

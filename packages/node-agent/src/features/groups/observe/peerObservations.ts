@@ -106,7 +106,11 @@ export const goneAgents = Effect.fnUntraced(function* (
   return gone.map((agent): GoneAgent => withFailure(agent, silent.find((one) => one.agent === agent.id)?.error))
 })
 
+/** An agent refuses calls for these reasons while it starts or stops. They say nothing about its keys. */
+const passingRefusals = new Set(["busy", "internal", "left", "no_answer", "not_serving", "unknown_caller"])
+
 const withFailure = (gone: GoneAgent, failure: CallFailed | undefined): GoneAgent => {
+  if (passingRefusals.has(failure?.reason ?? "")) return { ...gone, isInDoubt: true }
   if (failure?.kind === "refused") return { ...gone, refuses: true, refusal: refusalForName(failure) }
   return failure !== undefined && rejectionKinds.has(failure.kind) ? { ...gone, instead: failure.detail } : gone
 }
@@ -128,7 +132,7 @@ export const silentAgents = (
     const replicas = places.get(id)
     return state !== "suspect" || replicas === undefined || observations.some(({ agent }) => agent === id)
       ? []
-      : [{ id, address, state: "dead", replicas }]
+      : [{ id, address, state: "dead", replicas, isInDoubt: true }]
   })
 
 /** The text of a refusal for this agent's id or cluster, as opposed to one for its key. */

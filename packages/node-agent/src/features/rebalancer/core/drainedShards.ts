@@ -8,6 +8,12 @@ export const copiesOn = ({ nodes, shards }: ClusterSnapshot, node: string): numb
   return index < 0 ? 0 : shards.replicas.reduce((sum, owner) => sum + (owner === index ? 1 : 0), 0)
 }
 
+/** Whether the placement has other nodes, and none of them could take a shard. */
+export const isLastNode = ({ nodes }: ClusterSnapshot, node: string, leaving: ReadonlySet<string>): boolean => {
+  const able = nodes.filter(({ condition, id }) => !mustBeEmptied(condition) && !leaving.has(id))
+  return nodes.length > 1 && able.length === 1 && able[0]?.id === node
+}
+
 /** A shard that should move and has nowhere to go. */
 interface Stranded {
   readonly shard: number

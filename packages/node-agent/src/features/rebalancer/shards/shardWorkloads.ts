@@ -6,7 +6,7 @@ import { sentencesOf } from "../../../runtime/status/core/sentencesOf.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import type { Workload } from "../../drain/responses.ts"
 import { Workloads } from "../../drain/Workloads.ts"
-import { copiesOn, describeStranded, strandedOn } from "../core/drainedShards.ts"
+import { copiesOn, describeStranded, isLastNode, strandedOn } from "../core/drainedShards.ts"
 import { type BalanceProgress, ShardBalance } from "./ShardBalance.ts"
 
 const kind = "shards"
@@ -38,6 +38,11 @@ export const registerShardWorkloads = Effect.gen(function* () {
         // A node whose shards cannot be counted must not be taken for empty.
         onFailure: ({ detail }) =>
           Effect.succeed([{ kind, name: "unknown", waitsFor: `the placement cannot be read: ${detail}` }])
+      }),
+    lastFor: (node, leaving) =>
+      Effect.match(read, {
+        onSuccess: (snapshot) => (isLastNode(snapshot, node, leaving) ? "the rebalancer's shards" : undefined),
+        onFailure: () => undefined
       }),
     otherNodes: {
       hint: "a node of the rebalancer's placement can be drained too",

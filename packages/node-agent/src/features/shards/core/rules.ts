@@ -1,8 +1,8 @@
 /** What `status` says about the shards of users' processes. */
-import { fewOf, rule } from "@coterie/election/rules"
+import { fewOf, rule, shellLine } from "@coterie/election/rules"
 import type { ShardSpace } from "@coterie/rebalancer"
 
-type Spaces = ReadonlyArray<Pick<ShardSpace, "failing" | "name" | "processes" | "shards">>
+type Spaces = ReadonlyArray<Pick<ShardSpace, "failing" | "name" | "processes" | "shards" | "unowned">>
 
 const failingShards = rule({
   code: "shards.failing",
@@ -45,4 +45,24 @@ const failingProcesses = rule({
   }
 })
 
-export const shardsRules = [failingShards, failingProcesses]
+const allDraining = rule({
+  code: "shards.allDraining",
+  level: "problem",
+  detect: (spaces: Spaces) =>
+    spaces.flatMap(({ name, processes, shards, unowned }) => {
+      const able = processes.filter(({ capacity, condition }) => capacity > 0 && condition !== "suspect")
+      return unowned > 0 && able.length > 0 && able.every(({ condition }) => condition === "draining")
+        ? [{ members: [], subject: name, nodes: able.map(({ node }) => node).toSorted(), shards, unowned }]
+        : []
+    }),
+  summary: ({ nodes, shards, subject, unowned }) =>
+    `${unowned} of the ${shards} shards of ${subject} ${unowned === 1 ? "has" : "have"} no owner, because every node that can run them is draining (${fewOf(nodes)})`,
+  remedy: ({ nodes }) => `start another process, or run ${shellLine(["coterie", "undrain", nodes[0] ?? ""])}`,
+  page: {
+    meaning: "These shards run nowhere, so calls to them fail.",
+    seen: "Every process that could run them is drained or is stopping.",
+    remedy: "Undrain a node, or start another process. `coterie drain` lists the drains."
+  }
+})
+
+export const shardsRules = [failingShards, failingProcesses, allDraining]

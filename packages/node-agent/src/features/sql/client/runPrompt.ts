@@ -13,7 +13,7 @@ import { runQuery } from "./runScript.ts"
 
 const help = `\\dt lists the tables, \\d TABLE shows its columns, \\q quits. Statements end with a semicolon. Besides PostgreSQL's, there are:
   SHOW RANGES;  SHOW ROUTING 'key';  SHOW SCHEMA VERSION;
-  DRAIN NODE [IF EXISTS] 'n1';  UNDRAIN NODE [IF EXISTS] 'n1';
+  DRAIN NODE [IF EXISTS] 'n1' [FORCE];  UNDRAIN NODE [IF EXISTS] 'n1';
   PIN GROUP [IF NOT EXISTS] 'g' TO 'n1';  PIN SHARD 3 OF 'rooms' TO 'n1';  PIN SLOT 5 TO 'n1';
   UNPIN GROUP [IF EXISTS] 'g';  UNPIN SHARD 3 OF 'rooms';  UNPIN SLOT 5;
   PAUSE [IF NOT EXISTS] [FOR '30m'];  RESUME;

@@ -84,7 +84,11 @@ const sqlOf = (statement: Statement, checkLevel: CheckLevel): SqlProblem | strin
     case "ShowSchemaVersion":
       return "SELECT * FROM public.override_versions"
     case "Drain":
-      return change("drain", { node: text(statement.node), ifExists: statement.ifExists })
+      return change("drain", {
+        node: text(statement.node),
+        ifExists: statement.ifExists,
+        ...(statement.force && { force: true })
+      })
     case "Undrain":
       return change("undrain", { node: text(statement.node), ifExists: statement.ifExists })
     case "Pin":

@@ -15,7 +15,7 @@ export type Statement =
   | { readonly _tag: "ShowRanges" }
   | { readonly _tag: "ShowRouting"; readonly key: Operand }
   | { readonly _tag: "ShowSchemaVersion" }
-  | { readonly _tag: "Drain"; readonly node: Operand; readonly ifExists: boolean }
+  | { readonly _tag: "Drain"; readonly node: Operand; readonly ifExists: boolean; readonly force?: true }
   | { readonly _tag: "Undrain"; readonly node: Operand; readonly ifExists: boolean }
   | { readonly _tag: "Pin"; readonly pinned: Pinned; readonly node: Operand; readonly ifNotExists: boolean }
   | { readonly _tag: "Unpin"; readonly pinned: Pinned; readonly ifExists: boolean }
@@ -71,7 +71,7 @@ const readStatement = (reader: Reader): Statement | undefined => {
 
 const readers = new Map<string, (reader: Reader) => Statement | undefined>([
   ["show", (reader) => readShow(reader)],
-  ["drain", (reader) => ({ _tag: "Drain", ...readNode(reader) })],
+  ["drain", (reader) => ({ _tag: "Drain", ...readNode(reader), ...(reader.takes("force") && { force: true }) })],
   ["undrain", (reader) => ({ _tag: "Undrain", ...readNode(reader) })],
   ["pin", (reader) => readPin(reader)],
   ["unpin", (reader) => readUnpin(reader)],

@@ -55,6 +55,8 @@ export interface Healing {
   readonly agentsMs?: number
   /** After an ailment: when the machine first refused a connection at the group's port, if it did. */
   readonly portMs?: number | undefined
+  /** After a disk has hung: the longest pause of any group's writes. */
+  readonly pauseMs?: number | undefined
   /** What the ailment did. */
   readonly effect?: string
 }
@@ -177,10 +179,16 @@ const falseAlarms = ({ deleted, fullDisks = [], marks, mayMove = false, story }:
   ]
 }
 
+const hungPauseMaxMs = 10_000
+
+const brokenInHealing = ({ kind, node, pauseMs = 0 }: Healing): ReadonlyArray<string> =>
+  pauseMs > hungPauseMaxMs ? [`${kind} at ${node} paused writes for ${(pauseMs / 1000).toFixed(1)} s`] : []
+
 /** One sentence for each broken promise. */
 export const judge = (history: History): ReadonlyArray<string> => [
   ...brokenPromises(history),
   ...history.endings.flatMap((ending) => misdirections(ending, history.directions)),
+  ...history.healings.flatMap(brokenInHealing),
   ...history.restarts.flatMap(brokenInRestart),
   ...history.backups.flatMap(brokenInBackup),
   ...history.noises.flatMap(falseAlarms),

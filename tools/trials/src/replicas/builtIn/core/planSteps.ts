@@ -32,8 +32,8 @@ export const machineAccidents: ReadonlyArray<AccidentKind> = [...new Set(acciden
  * operator.
  */
 const ailmentSeries = [
-  ["damagedPage", "repeatedKills"],
-  ["brieflyFullDisk", "hungDisk"],
+  ["damagedPage", "repeatedKills", "stalledExt4"],
+  ["brieflyFullDisk", "hungDisk", "stalledXfs"],
   ["failedCommits", "cutOff"]
 ] as const
 
@@ -43,7 +43,7 @@ export type AilmentKind = (typeof ailmentSeries)[number][number]
 export const ailmentKinds: ReadonlyArray<AilmentKind> = ailmentSeries.flat()
 
 /** What looks like damage to one replica, but is not. `falseAlarms.ts` and `fullDisks.ts` describe them. */
-export const falseAlarmKinds = ["noise", "allDisksFull"] as const
+export const falseAlarmKinds = ["noise", "slowDisk", "allDisksFull"] as const
 
 const fullDiskKinds = ["oneFullDisk", "twoFullDisks", "allDisksFull"] as const
 
@@ -93,6 +93,12 @@ export const isPowerCut = (kind: StepKind): kind is PowerCutKind => powerCutKind
 export const isUnattended = ({ hasPowerCuts = false, isConfined = false, isHistory = false, steps }: Plan): boolean =>
   hasPowerCuts || isConfined || isHistory || steps.some(({ kind }) => !stepKinds.some((one) => one === kind))
 
+/** What its machines' data disks must be. */
+export const diskKindOf = ({ steps }: Plan) => {
+  const has = (...kinds: ReadonlyArray<StepKind>) => steps.some(({ kind }) => kinds.includes(kind))
+  return { isXfs: has("stalledXfs"), canStall: has("stalledExt4", "stalledXfs", "slowDisk") }
+}
+
 /** No command belongs to such a step. */
 export const isAccident = (kind: StepKind): kind is AccidentKind => machineAccidents.some((one) => one === kind)
 
@@ -138,7 +144,7 @@ export interface Plan {
   readonly isConfined?: boolean | undefined
   /** The disks lose what was not synced, in the steps of `powerCuts.ts` and after each command. */
   readonly hasPowerCuts?: boolean | undefined
-  /** How long the step `noise` lasts. */
+  /** How long each of the steps `noise` and `slowDisk` lasts. */
   readonly noiseMinutes?: number | undefined
 }
 
