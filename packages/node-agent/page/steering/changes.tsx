@@ -214,8 +214,8 @@ export const drain = (node: string): Change => ({
             </p>
           ) : (
             <Note tone="bad">
-              {sentence(needsForce)} Undrain or start another node first. Otherwise that work stops, or stays on a
-              drained node.
+              {sentence(needsForce)} Undrain or start another node first. Otherwise the work stays on a drained node,
+              and no other node takes over if it fails.
             </Note>
           )}
           <DrainNotes report={report} />

@@ -2,7 +2,7 @@
 import { assert, it } from "@effect/vitest"
 
 import { DevProcess } from "../dev/DevProcess.ts"
-import { eventually, run } from "../e2e/AgentProcess.ts"
+import { run } from "../e2e/AgentProcess.ts"
 import { assertAccessible, card, click, confirm, hasBrowser, open, sees, show } from "./Browser.ts"
 
 it.skipIf(!hasBrowser)(
@@ -62,10 +62,9 @@ it.skipIf(!hasBrowser)(
     assert.isTrue(await dialog.getByRole("button", { name: "Drain" }).isDisabled())
     await dialog.getByLabel("Force the drain").check()
     await confirm(page, "Drain")
+    assert.strictEqual((await run(["drain", last, "--force", "--endpoint", endpoint])).code, 0)
+    // The shards stay there until that process ends.
+    await click(page, `Kill ${last}`)
     await sees(page, /shards of rooms have no owner, because every node that can run them is draining/)
-    await eventually(
-      async () => (await run(["drain", last, "--force", "--endpoint", endpoint])).code,
-      (code) => code === 0
-    )
   }
 )

@@ -18,7 +18,7 @@ export const drainCommand = Command.make(
   {
     node: Argument.optional(node),
     dryRun: onOff("dry-run", "Only show what would move off the node"),
-    force: onOff("force", "Drain even the last node that can take the work; its shards then stop"),
+    force: onOff("force", "Drain even the last node that can take the work"),
     wait: onOff("wait", "Return when the node is empty; exit code 6, with the cause, if the remaining work cannot move")
   },
   (wanted) => asking(steering, ({ drainNode }) => drainNode(wanted))

@@ -7,7 +7,7 @@ import { assert, describe, it, onTestFinished } from "@effect/vitest"
 
 import { temporaryFolder } from "../../temporaryFolder.ts"
 import { holds, rqlite } from "./engines.ts"
-import { forTest, machine, powerCut, until } from "./machine.ts"
+import { forTest, machine, until } from "./machine.ts"
 
 const run = (...words) => execFileSync(words[0], words.slice(1), { encoding: "utf8" })
 
@@ -22,7 +22,11 @@ const onXfs = async () => {
   run("mkfs.xfs", "-q", "-d", `file,name=${below}/image,size=400m`)
   const mount = () => run("mount", "-o", "loop", `${below}/image`, directory)
   mount()
-  const node = await machine(rqlite, { folder, host: { directory } })
+  const node = await machine(rqlite, {
+    folder,
+    flags: ["-raft-snap-wal-size=1000000", "-raft-snap-int=1s"],
+    host: { directory }
+  })
   const thaw = () => spawnSync("fsfreeze", ["--unfreeze", below])
   onTestFinished(() => void thaw())
   return { node, directory, mount, thaw, stall: () => run("fsfreeze", "--freeze", below) }
@@ -31,7 +35,7 @@ const onXfs = async () => {
 const canRun = [rqlite, requireEngine("xfsIo", "XFS"), requireCapability("root", "XFS")].every((one) => one.available)
 
 describe.skipIf(!canRun)("rqlite on XFS", { timeout: 180_000 }, () => {
-  it("is seen to wait for a stalled device, and continues with it after a suspension, even without an agent", async () => {
+  it("is seen to wait for a stalled device, and continues with it after a suspension, while its agent stops", async () => {
     const { node, stall, thaw } = await onXfs()
     const replica = await node.found("first")
     const isSuspended = () => run("ps", "-L", "-o", "state=", "-p", String(node.pidOf(replica))).includes("T")
@@ -40,9 +44,11 @@ describe.skipIf(!canRun)("rqlite on XFS", { timeout: 180_000 }, () => {
     await until("the wait", async () => (await node.host.diskFaults()).waitMillis >= 3000)
     await node.host.suspendWhileHung([replica])
     await until("the suspension", isSuspended)
-    await node.halt()
+    // The agent's scope closes at once, but the closing waits for any sync that is under way.
+    const halted = node.halt()
     assert.isTrue(isSuspended())
     thaw()
+    await halted
     await rqlite.write(replica, "a")
     assert.strictEqual(node.pidOf(replica), pid)
   })
@@ -55,15 +61,20 @@ describe.skipIf(!canRun)("rqlite on XFS", { timeout: 180_000 }, () => {
     await rqlite.backup(replica)
     await rqlite.write(replica, "b")
     const pid = node.pidOf(replica)
-    const statements = ["CREATE TABLE large (x)", "INSERT INTO large VALUES (randomblob(6000000))"]
-    await fetch(`${replica.url}/db/execute`, { method: "POST", body: JSON.stringify(statements) })
+    const statements = ["CREATE TABLE large (x)", "INSERT INTO large VALUES (randomblob(1500000))"]
+    await fetch(`${replica.url}/db/execute`, {
+      method: "POST",
+      headers: { "content-type": "application/json" },
+      body: JSON.stringify(statements)
+    })
     const merges = () =>
       globSync(`${data}/rsnapshots/*.db-wal`).some((wal) => statSync(wal.slice(0, -4), { throwIfNoEntry: false }))
-    await pollUntil(() => (merges() ? undefined : "no merge"), { timeoutMillis: 120_000, intervalMillis: 5 })
+    await pollUntil(() => (merges() ? undefined : "no merge"), { timeoutMillis: 60_000, intervalMillis: 5 })
     process.kill(pid, "SIGSTOP")
     assert.isTrue(merges())
     run(locate("xfsIo"), "-x", "-c", "shutdown", directory)
-    await powerCut(node, replica)
+    await node.halt()
+    process.kill(pid, "SIGKILL")
     await until("the unmount", () => spawnSync("umount", [directory]).status === 0)
     mount()
     await node.boot()
