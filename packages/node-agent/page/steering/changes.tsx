@@ -222,7 +222,7 @@ export const drain = (node: string): Change => ({
         </>
       ),
       obstacle: report.refusal,
-      consent: needsForce && "Force the drain",
+      consent: needsForce === undefined ? undefined : "Force the drain",
       command: ["drain", node, ...(needsForce === undefined ? [] : ["--force"])],
       carryOut: simply(
         `Node ${node} is draining. Operations shows its progress.`,

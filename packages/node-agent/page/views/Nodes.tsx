@@ -180,7 +180,8 @@ const Age = ({ of }: { readonly of: Reading<unknown> }) => {
 /** A column for each kind of work that this deployment has. */
 const useWorkColumns = (): ReadonlyArray<Column<MemberReport>> => {
   const { groups = [], valkey } = useStore().data ?? {}
-  const [shards, platform] = [useShards(), useReplicas()]
+  const shards = useShards()
+  const platform = useReplicas()
   const processes = shards.data?.spaces.flatMap((space) => space.processes) ?? []
   const leaders = leadersByNode(groups)
   const replicas = new Map(platform.data?.nodes.map(({ node, replicas }) => [node, replicas]))

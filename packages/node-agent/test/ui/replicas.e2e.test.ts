@@ -169,7 +169,8 @@ describe.skipIf(!hasBrowser)("the card of replicas", () => {
   it("calls a leader far only if the agents would move it", async () => {
     const report = platformOf(1, 4)
     const page = await openWith(report)
-    const [store, [leader, best]] = [storeOf(report), report.groups[0].replicas.map(({ name }) => name)]
+    const store = storeOf(report)
+    const [leader, best] = report.groups[0].replicas.map(({ name }) => name)
     for (const replica of store.groups[0].replicas) replica.writeMs = replica.id === leader ? 12 : 7
     const before = { leader, best, leaderMillis: 12, bestMillis: 7 }
     const explanation = { leader, gainMillis: 5, neededMillis: 83, summary: "a move needs at least 83 ms" }
@@ -185,6 +186,7 @@ describe.skipIf(!hasBrowser)("the card of replicas", () => {
     await page.reload()
     await sees(page, "a move needs at least 83 ms")
     await sees(page, "The cluster is healthy")
+    assert.notInclude(await page.locator("main").innerText(), "far away")
     before.target = best
     explanation.neededMillis = 2
     await sees(page, /t0 is far away: moving it would save 5(\.0)? ms/)

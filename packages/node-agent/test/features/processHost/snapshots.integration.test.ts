@@ -32,6 +32,10 @@ const onDisk = async (type: "ext4" | "overlay" | "tmpfs") => {
   return { node, snapshotsOf, isSynchronous }
 }
 
+/** For a new replica, and for this one. */
+const risks = async (node, replica) =>
+  [(await node.host.founder.programs())[0], await node.stateOf(replica)].map((one) => one.powerCutRisk)
+
 describe.skipIf(!rqlite.available || !requireCapability("root", "rqlite's snapshots").available)("rqlite 8", () => {
   it("writes its snapshots synchronously after a restore, after a join, and under a new agent", async () => {
     const { isSynchronous, node, snapshotsOf } = await onDisk("ext4")
@@ -54,10 +58,10 @@ describe.skipIf(!rqlite.available || !requireCapability("root", "rqlite's snapsh
   })
 
   it("reports why a power cut could lose writes, unless the profile accepts that or the disk is in memory", async () => {
-    const risks = async (node, replica) =>
-      [(await node.host.founder.programs())[0], await node.stateOf(replica)].map((one) => one.powerCutRisk)
-    const [{ node: inMemory }, { node }] = [await onDisk("tmpfs"), await onDisk("overlay")]
-    const [exempt, replica] = [await inMemory.found("first"), await node.found("first")]
+    const { node: inMemory } = await onDisk("tmpfs")
+    const { node } = await onDisk("overlay")
+    const exempt = await inMemory.found("first")
+    const replica = await node.found("first")
     await until("the risk", async () => (await node.stateOf(replica)).powerCutRisk !== undefined)
     assert.deepStrictEqual(await risks(node, replica), Array(2).fill("the file system is neither ext4 nor XFS"))
     assert.deepStrictEqual(await risks(inMemory, exempt), [undefined, undefined])

@@ -14,7 +14,8 @@ const run = (...words) => execFileSync(words[0], words.slice(1), { encoding: "ut
 /** The image lies on a file system of its own, so freezing that one stalls the device. */
 const onXfs = async () => {
   const folder: string = await forTest(temporaryFolder)
-  const [below, directory] = [`${folder}/below`, `${folder}/disk`]
+  const below = `${folder}/below`
+  const directory = `${folder}/disk`
   for (const path of [below, directory]) mkdirSync(path)
   run("mkfs.ext4", "-q", `${folder}/image`, "600M")
   run("mount", "-o", "loop", `${folder}/image`, below)

@@ -101,8 +101,13 @@ export const suspendHungLeaders = Effect.fnUntraced(function* (node: LocalNode, 
       const now = yield* followersOf(suspects)
       if ((yield* waitMillisOf(node)) < lateMillis) return
       const hung = suspects.filter((one) => {
-        const [first, last = []] = [before.get(one.group), now.get(one.group)]
-        return first && progressOf(first) === progressOf(last) && isReplaceable(one, last, node.marks.current())
+        const first = before.get(one.group)
+        const last = now.get(one.group) ?? []
+        return (
+          first !== undefined &&
+          progressOf(first) === progressOf(last) &&
+          isReplaceable(one, last, node.marks.current())
+        )
       })
       if (hung.length > 0) yield* suspend(hung)
       // Without its disk, a follower cannot become the leader.

@@ -16,7 +16,7 @@ const platform = Effect.gen(function* () {
   yield* fleet.start(...three)
   yield* fleet.says("status", /on 3 nodes/)
   yield* fleet.run("group create acme")
-  const open = () => three.filter((node) => forwarders[node].ports.some(({ isOpen }) => isOpen))
+  const open = () => three.filter((node) => forwarders[node].ports.some((port: { isOpen: boolean }) => port.isOpen))
   yield* soon(() => open().length === 3)
   // The founder keeps leading.
   const isLeader = (replica) => replica === fleet.replicas[0]
