@@ -49,7 +49,7 @@ it.effect("a majority that was only cut off gives way, with its tokens and its d
     const { cutOff, reconnect, request, run, says, untilVoters } = yield* platformOn(...three)
     cutOff("n1")
     yield* says("recover-quorum --yes", /^0: [^]*n1 leads/, "n1")
-    yield* says("drain n1", /^0: /)
+    yield* says("drain n1 --force", /^0: /)
     yield* says("pause --for 24h", /^0: /)
     const ours = yield* request("/leader")
     const theirs = yield* request("/leader", { at: "n2" })

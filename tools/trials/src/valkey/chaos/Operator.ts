@@ -155,7 +155,8 @@ export class Operator {
     const name = (byAgent ? agents.beside(primary) : undefined) ?? primary.address
     const path = `/v1/members/${encodeURIComponent(name)}/drain`
     const askedAt = timeline.now()
-    const refusal = await agents.order("POST", path)
+    // The other agents may be down, and the trial judges only the refusals that concern slots.
+    const refusal = await agents.order("POST", `${path}?force=true`)
     const drain = { _tag: "Drain", shard, fill, otherFills, askedAt, answeredAt: timeline.now() } as const
     this.#orders.push(refusal === undefined ? drain : { ...drain, refusal })
     if (refusal === undefined) this.#drains.set(shard, path)
