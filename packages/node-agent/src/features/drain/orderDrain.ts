@@ -32,7 +32,7 @@ export const requireOtherNode = Effect.fnUntraced(function* (node: string, decid
 const decideUnlessLast = Effect.fnUntraced(
   function* (drain: Extract<Decision, { readonly _tag: "drain" }>) {
     const decisions = yield* changeableDecisions
-    const before = yield* decisions.read
+    const before = yield* (yield* Overrides).latest()
     yield* requireOtherNode(drain.node, before)
     const decision = { ...drain, ...(yield* askedBy) }
     return yield* (

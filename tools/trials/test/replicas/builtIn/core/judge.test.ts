@@ -8,6 +8,7 @@ const calm = {
   moves: 0,
   directions: [],
   endings: [],
+  healings: [],
   restarts: [],
   largeMoves: [],
   backups: [],
@@ -107,4 +108,9 @@ describe("a restart of all agents", () => {
   ])("with %j gives %j", (change, broken) => {
     assert.deepStrictEqual(judge({ ...calm, restarts: [{ ...smooth, ...change }] }), broken)
   })
+})
+
+it("a disk that hangs may pause writes for 10 s, and no longer", () => {
+  const healings = [10_000, 10_100].map((pauseMs) => ({ kind: "stalledXfs", node: "n1", pauseMs }))
+  assert.deepStrictEqual(judge({ ...calm, healings }), ["stalledXfs at n1 paused writes for 10.1 s"])
 })
