@@ -30,6 +30,8 @@ export class DataDisk {
   /** Where the trial sees it, whether its machine has mounted it or not. */
   readonly path: string
   isDead: boolean = false
+  /** A read may hang too, so the trial must not touch it. */
+  isStalled: boolean = false
   readonly #image: string
   readonly #isXfs: boolean
   /** It holds the image, so freezing it stalls the device and not the file system on it. */
@@ -108,7 +110,12 @@ export class DataDisk {
   /** The device completes no write, while the file system still accepts some in memory. Returns the repair. */
   stall(): () => void {
     if (this.#below === undefined) throw new Error(`${this.path} cannot stall`)
-    return this.#below.freeze()
+    const thaw = this.#below.freeze()
+    this.isStalled = true
+    return () => {
+      thaw()
+      this.isStalled = false
+    }
   }
 
   /** Takes all free space, and any that is freed later. Returns the repair. */

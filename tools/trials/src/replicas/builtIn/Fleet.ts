@@ -404,7 +404,8 @@ export class Fleet {
     for (const { name, tenant } of this.groups.values())
       tenant.observe(
         [...this.seen.values()].filter(({ group }) => group === name),
-        ({ name, url }) => !this.machineOf(name).hasLostData && this.hasData(url)
+        ({ name, url }) =>
+          !this.machineOf(name).hasLostData && (this.machineOf(name).hasStalledDisk || this.hasData(url))
       )
   }
 }

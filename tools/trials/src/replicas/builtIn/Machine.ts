@@ -105,6 +105,10 @@ export class Machine {
     return this.#dataDisk?.isDead === true
   }
 
+  get hasStalledDisk(): boolean {
+    return (this.#dataDisk ?? this.#systemDisk)?.isStalled === true
+  }
+
   get dataDisk(): DataDisk {
     const disk = this.#dataDisk ?? this.#systemDisk
     if (disk === undefined) throw new Error(`${this.id} has no disk of its own`)
