@@ -4,6 +4,8 @@ import { dirname, join } from "node:path"
 
 import {
   requireEngine,
+  requireKubernetes,
+  startKubernetes,
   startEtcdCluster,
   startPostgres,
   startRedisSetup,
@@ -22,7 +24,8 @@ const stores = {
   rqlite: Effect.map(startRqliteCluster({ voters: 1 }), ({ nodes }) => `rqlite:${nodes[0]?.url}`)
 }
 
-const formerTerm = 100
+/** Months ahead of the clock, as after `recover-quorum`. */
+const formerTerm = Math.floor(Date.now() / 1000) + 20_000_000
 
 const leading = (agent: RunningAgent, id: string) =>
   eventually(
@@ -82,6 +85,15 @@ it.live.skipIf(!requireEngine("valkey", "the agents' lease").available)(
         })
       )
     )
+)
+
+it.live.skipIf(!requireKubernetes("the agents' lease").available)("kubernetes: terms go on above the voters' last", () =>
+  Effect.flatMap(startKubernetes(), (server) =>
+    Effect.promise(async () => {
+      const { url, ...options } = await server.account("agents")
+      await failOver(`kubernetes:${url}?${new URLSearchParams(options).toString()}`)
+    })
+  )
 )
 
 const checkShared = async (store: string) => {
