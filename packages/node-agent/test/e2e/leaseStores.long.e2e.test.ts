@@ -87,13 +87,15 @@ it.live.skipIf(!requireEngine("valkey", "the agents' lease").available)(
     )
 )
 
-it.live.skipIf(!requireKubernetes("the agents' lease").available)("kubernetes: terms go on above the voters' last", () =>
-  Effect.flatMap(startKubernetes(), (server) =>
-    Effect.promise(async () => {
-      const { url, ...options } = await server.account("agents")
-      await failOver(`kubernetes:${url}?${new URLSearchParams(options).toString()}`)
-    })
-  )
+it.live.skipIf(!requireKubernetes("the agents' lease").available)(
+  "kubernetes: terms go on above the voters' last",
+  () =>
+    Effect.flatMap(startKubernetes(), (server) =>
+      Effect.promise(async () => {
+        const { url, ...options } = await server.account("agents")
+        await failOver(`kubernetes:${url}?${new URLSearchParams(options).toString()}`)
+      })
+    )
 )
 
 const checkShared = async (store: string) => {

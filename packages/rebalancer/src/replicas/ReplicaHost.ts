@@ -291,8 +291,7 @@ export class ReplicaHost extends Context.Service<
           readonly defragment?: boolean | undefined
           /** How often it has exited by itself within the last hour, and how it last ended, such as "SIGKILL". */
           readonly exits?: { readonly count: number; readonly last?: string | undefined } | undefined
-          /** Its group's port closes once it has had no leader for 10 s and three election timeouts. */
-          readonly requireLeader?: boolean | undefined
+          /** Its group's port closes once it has had no leader for 10 s and three of these timeouts. */
           readonly electionTimeoutMillis?: number | undefined
           readonly spec?: ReplicaSpec | undefined
           readonly load?: Readonly<Record<string, number>> | undefined

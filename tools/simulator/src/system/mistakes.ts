@@ -55,9 +55,9 @@ export const mistakes = {
   },
   "isolated-serves": {
     workload: "tenants",
-    file: "/replicas/model/core/replicaHealth.ts",
-    right: "requireLeader !== true",
-    wrong: "true"
+    file: "/replicas/health/core/portAction.ts",
+    right: 'health.state === "isolated"',
+    wrong: "false"
   },
   "mark-without-proof": {
     workload: "tenants",

@@ -71,7 +71,6 @@ const replicasLines = (
   "  profiles: # after a change, run `coterie reload` on each machine, and then `coterie restart` once",
   "    default:",
   ...(program === undefined ? [] : [`      program: ${quoted(program)}`]),
-  "      requireLeader: true # a machine that is cut off sends clients away",
   ...(confines ? ["      confine: true # a replica sees only its own files"] : []),
   "      backup:",
   "        every: 12h",

@@ -104,8 +104,8 @@ const Profile = section({
     "Allows groups on a node where a power cut can lose their acknowledged writes. Default: `false`."
   ),
   requireLeader: optional(
-    Switch,
-    "Closes a group's port on this node while its replica here has no leader, after 10 s. Default: `false`."
+    Schema.Literal(true).annotate({ message: "can no longer be switched off; remove it" }),
+    "Has no effect: a replica without a leader always closes its port. Files that `init` wrote in 1.8 have it."
   ),
   confine: optional(
     Switch,
@@ -128,7 +128,7 @@ export const hostSections = {
     host: optional(host, "Runs replicas as processes on this node."),
     profiles: optional(
       Schema.Record(Schema.String, Profile),
-      "How replicas are run, by the name of the profile: `program`, `flags`, `restoreProgram`, `skipVersionCheck`, `acceptPowerCutLoss`, `requireLeader`, `confine`, `confinePaths`, `backup` and `defragment`. Default: one profile, `default`, without flags."
+      "How replicas are run, by the name of the profile: `program`, `flags`, `restoreProgram`, `skipVersionCheck`, `acceptPowerCutLoss`, `confine`, `confinePaths`, `backup` and `defragment`. Default: one profile, `default`, without flags."
     )
   }
 }

@@ -291,9 +291,8 @@ const listed = Effect.fnUntraced(function* (
   }
 })
 
-const settingsOf = ({ engine }: HostParts, { defragment, flags, requireLeader }: Runnable) => ({
+const settingsOf = ({ engine }: HostParts, { defragment, flags }: Runnable) => ({
   defragment,
-  requireLeader,
   electionTimeoutMillis: engine.electionTimeoutMillis?.(flags)
 })
 

@@ -176,7 +176,6 @@ export class Site {
             ],
             ...(this.#plan.isConfined === true && { confine: true }),
             ...(isUnattended(this.#plan) && {
-              requireLeader: true,
               backup: {
                 directory: "/var/lib/coterie/backups",
                 ...backupTimesOf(this.#plan)

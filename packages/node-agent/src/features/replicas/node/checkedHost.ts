@@ -52,7 +52,6 @@ const Listed = Schema.Array(
     powerCutRisk: lenient(Schema.String),
     defragment: lenient(Schema.Boolean),
     exits: lenient(Exits),
-    requireLeader: lenient(Schema.Boolean),
     electionTimeoutMillis: lenient(Schema.Finite),
     isOutdated: Schema.optional(Schema.Boolean),
     spec: Schema.optional(ReplicaSpec),

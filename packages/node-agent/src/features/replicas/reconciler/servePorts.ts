@@ -7,10 +7,10 @@
  *
  * Say a voter of `orders` moves from n1 to n4. n4's port stays closed while its replica is a learner. Once it is a
  * voter, it is asked for its leader, because an engine accepts connections while it is still opening its data. The port
- * opens when it names one, or else after 15 s, since the replica may refuse only the agent; with `requireLeader`, never
- * while it says that it has none. The host may also insist on a leader (`lacksLeader`). Before the voter on n1 is
- * removed, `closePort` sends its clients away. If that removal does not happen, the closure expires. A defragmentation
- * closes the port in the same way.
+ * opens when it names one, or else after 15 s, since the replica may refuse only the agent, but never while it says
+ * that it has none. The host may also insist on a leader (`lacksLeader`). Before the voter on n1 is removed,
+ * `closePort` sends its clients away. If that removal does not happen, the closure expires. A defragmentation closes
+ * the port in the same way.
  *
  * What must hold:
  *
@@ -155,9 +155,9 @@ const makeReadyAmong = ({ symptoms }: NodeCalls) => {
   return Effect.fnUntraced(function* (closed: Listed) {
     const now = yield* monotonicMillis
     closedSince = new Map(closed.map(({ group }) => [group, closedSince.get(group) ?? now]))
-    const ifReady = ({ group, name, requireLeader }: Listed[number]) =>
+    const ifReady = ({ group, name }: Listed[number]) =>
       Effect.map(symptoms.askForLeader({ group, name }), (said): ReadonlyArray<Ready> =>
-        mayOpen(said, now - (closedSince.get(group) ?? now), requireLeader)
+        mayOpen(said, now - (closedSince.get(group) ?? now))
           ? [{ group, name, lacksLeader: said === "none" || said === undefined }]
           : []
       )

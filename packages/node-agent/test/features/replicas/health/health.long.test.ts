@@ -185,13 +185,11 @@ it.effect("a damaged leader hands over and is rebuilt on its own machine, but on
   }).pipe(quickly)
 )
 
-it.effect("without a quorum, only a profile with requireLeader closes the port, and the address stays listed", () =>
+it.effect("without a quorum, the port closes, and the address stays listed", () =>
   Effect.gen(function* () {
     const { on, open, run, says } = yield* platform
     on("n2").isRunning = on("n3").isRunning = false
     yield* says("group show acme", /acme is unavailable[^]*n1\S+ is isolated/)
-    assert.strictEqual(open(), "n1")
-    on("n1").requireLeader = true
     yield* soon(() => open() === "")
     yield* Effect.sleep("20 seconds")
     assert.strictEqual(open(), "")
@@ -202,26 +200,25 @@ it.effect("without a quorum, only a profile with requireLeader closes the port, 
   }).pipe(quickly)
 )
 
-it.effect("a follower whose reads have failed for 30 s is isolated, and closes its port only with requireLeader", () =>
+it.effect("a follower whose reads have failed for 30 s is isolated, and closes its port", () =>
   Effect.gen(function* () {
     const { on, open, request, run, says } = yield* platform
-    const [, strict, lenient] = (yield* request("/v1/groups/acme/endpoints")).endpoints.map(({ node }) => node)
-    on(strict).requireLeader = true
+    const [, follower] = (yield* request("/v1/groups/acme/endpoints")).endpoints.map(({ node }) => node)
     // A shorter failure does not count towards a later one.
     for (const [failsReads, seconds] of [
       [true, 12],
       [false, 3],
       [true, 25]
     ]) {
-      on(strict).failsReads = on(lenient).failsReads = failsReads
+      on(follower).failsReads = failsReads
       yield* Effect.sleep(`${seconds} seconds`)
       assert.strictEqual(open(), "n1 n2 n3")
     }
     assert.notInclude(yield* run("group show acme"), "isolated")
-    yield* says("group show acme", new RegExp(`${lenient}\\S+ is isolated: its reads hang.*coterie restart`))
-    yield* soon(() => !open().includes(strict))
-    assert.strictEqual(open(), three.filter((node) => node !== strict).join(" "))
-    on(strict).failsReads = false
+    yield* says("group show acme", new RegExp(`${follower}\\S+ is isolated: its reads hang.*coterie restart`))
+    yield* soon(() => !open().includes(follower))
+    assert.strictEqual(open(), three.filter((node) => node !== follower).join(" "))
+    on(follower).failsReads = false
     yield* soon(() => open() === "n1 n2 n3")
   }).pipe(quickly)
 )

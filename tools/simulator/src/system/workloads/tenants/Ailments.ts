@@ -92,7 +92,6 @@ export class Ailments {
       },
       host: {
         ...host,
-        list: async () => (await host.list()).map((one) => Object.assign({}, one, { requireLeader: true })),
         diskFaults: async () => ({
           isHung: false,
           timesFull: Number(this.#wereFull.has(machine)),

@@ -23,9 +23,9 @@ const renewedMillis = 20_000
 export const portAction = (facts: PortFacts): Pick<GroupPort, "action" | "reopenAfterMillis"> => {
   const { busyMillis, health, isLeaving, isReady } = facts
   if (isLeaving) return { action: "drain" }
+  if (health.state === "isolated") return { action: "drain", reopenAfterMillis: renewedMillis }
   // The forwarder follows the process itself, and knows of its end and its return before the next poll does.
-  if (health.state !== "down" && !takesClients(health, facts))
-    return health.state === "isolated" ? { action: "drain", reopenAfterMillis: renewedMillis } : { action: "drain" }
+  if (health.state !== "down" && !takesClients(health, facts)) return { action: "drain" }
   if (busyMillis > 0) return { action: "drain", reopenAfterMillis: busyMillis }
   return { action: isReady ? "open" : "keep" }
 }

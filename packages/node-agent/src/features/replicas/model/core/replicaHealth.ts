@@ -54,14 +54,14 @@ export const isUsable = ({ state }: ReplicaHealth): boolean =>
 
 /** What else decides whether clients may use a replica. */
 export interface ClientRules {
-  readonly requireLeader?: boolean | undefined
   /** Closing the ports of a damaged majority would only add an outage. */
   readonly isMajorityDamaged: boolean
 }
 
-export const takesClients = (health: ReplicaHealth, { isMajorityDamaged, requireLeader }: ClientRules): boolean => {
+/** An isolated replica counts, because its address stays listed. Its port closes all the same. */
+export const takesClients = (health: ReplicaHealth, { isMajorityDamaged }: ClientRules): boolean => {
   if (health.state === "damaged") return isMajorityDamaged
-  return health.state === "isolated" ? requireLeader !== true : isUsable(health)
+  return health.state === "isolated" || isUsable(health)
 }
 
 export const isMajorityDamaged = (group: string, voters: ReadonlyArray<string> = [], marks?: Marks): boolean =>

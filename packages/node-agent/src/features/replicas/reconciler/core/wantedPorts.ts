@@ -70,7 +70,7 @@ export type Ready = Named & Pick<GroupPort, "lacksLeader">
 
 interface NodeState {
   /** By the key of the replica. */
-  readonly observed: ReadonlyMap<string, Named & Observation & { readonly requireLeader?: boolean | undefined }>
+  readonly observed: ReadonlyMap<string, Named & Observation>
   readonly marks: Marks
   /** The replicas that `mayOpen` has just accepted. */
   readonly ready: ReadonlyArray<Ready>
@@ -93,7 +93,6 @@ export const wantedPorts = (
       accepted?.lacksLeader === true && { lacksLeader: true },
       portAction({
         health: healthOf(replica ?? { ...port, isRunning: false }, marks),
-        requireLeader: replica?.requireLeader,
         isMajorityDamaged: isMajorityDamaged(port.group, voters, marks),
         isLeaving: leavingUntil.has(key),
         busyMillis: (busyUntil.get(key) ?? now) - now,
@@ -106,11 +105,8 @@ export const wantedPorts = (
 const startMillis = 15_000
 
 /** `said` is the replica's response when it was asked for its leader. */
-export const mayOpen = (
-  said: "leader" | "none" | "refused" | undefined,
-  waitedMillis: number,
-  requireLeader: boolean | undefined
-): boolean => said === "leader" || (waitedMillis > startMillis && !(said === "none" && requireLeader === true))
+export const mayOpen = (said: "leader" | "none" | "refused" | undefined, waitedMillis: number): boolean =>
+  said === "leader" || (waitedMillis > startMillis && said !== "none")
 
 /** One pass over the ports. Its inputs are immutable values, which are compared by identity. */
 export interface Pass {

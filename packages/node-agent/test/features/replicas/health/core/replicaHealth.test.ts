@@ -18,7 +18,7 @@ const hung = { ...isolated, hang: "process" }
 const down = { ...hung, isRunning: false }
 
 const portOf = (health, more = {}) =>
-  portAction({ health, requireLeader: true, isMajorityDamaged: false, busyMillis: 0, isReady: true, ...more })
+  portAction({ health, isMajorityDamaged: false, busyMillis: 0, isReady: true, ...more })
 
 it.each([
   ["damaged", "drain", false, down, { reason: "corrupt" }],
@@ -41,8 +41,7 @@ it("only the closure of an isolated replica ends with its agent", () => {
   assert.isUndefined(portOf({ state: "damaged" }, { busyMillis: 5 }).reopenAfterMillis)
 })
 
-it("ports stay open without requireLeader, and when a majority is damaged", () => {
-  assert.strictEqual(portOf({ state: "isolated" }, { requireLeader: undefined }).action, "open")
+it("ports stay open when a majority is damaged", () => {
   assert.strictEqual(portOf({ state: "damaged" }, { isMajorityDamaged: true }).action, "open")
 })
 
