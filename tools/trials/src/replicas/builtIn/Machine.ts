@@ -67,6 +67,7 @@ export class Machine {
   #agent: Program | undefined
   #dataDisk: DataDisk | undefined
   #systemDisk: DataDisk | undefined
+  #replicas: ReadonlyArray<Running> = []
   #isSuspended = false
 
   /**
@@ -258,7 +259,9 @@ export class Machine {
 
   /** The replicas that run now. */
   get replicas(): ReadonlyArray<Running> {
-    return this.#eachProcess((pid) => this.#replicaOf(pid))
+    // The command line of a process that waits for its disk may not be readable until the disk is back.
+    if (!this.hasStalledDisk) this.#replicas = this.#eachProcess((pid) => this.#replicaOf(pid))
+    return this.#replicas
   }
 
   #eachProcess<A>(read: (pid: string) => ReadonlyArray<A>): ReadonlyArray<A> {
