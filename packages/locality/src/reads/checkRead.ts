@@ -58,7 +58,7 @@ export const checkCache = (
 }
 
 /** A sentence if the options have a key that is not known. Ignoring a misspelt `after` would weaken the read. */
-export const unknownOption = (options: unknown, known: ReadonlyArray<string>): string | undefined => {
+const unknownOption = (options: unknown, known: ReadonlyArray<string>): string | undefined => {
   if (options === undefined) return undefined
   const expected = `{ ${known.join(", ")} }`
   if (typeof options !== "object" || options === null) return `the options must be an object, ${expected}`

@@ -29,6 +29,7 @@ const onceFailed: Readonly<Record<string, SystemRun>> = {
   "a tick before its election is set up": { workload: "starved", seed: 4 },
   "a catch-up that stalls": { workload: "shards", seed: 420_686_614 },
   "a move back to a process whose work never ends": { workload: "shards", seed: 20_674_455 },
+  "a read that comes after its timeout, before a restore": { workload: "operatedLead", seed: 920_240 },
   "a backup before the poll that marks its replica": { workload: "tenants", seed: 273_577_431, stopAt: 1459 }
 }
 

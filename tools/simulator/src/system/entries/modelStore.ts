@@ -11,7 +11,7 @@ declare const requestOfStore: StoreRequest
 export const modelStore = (request: StoreRequest): LeaseStore["Service"] =>
   storeOver((operation, run) =>
     Effect.tryPromise({
-      try: () => request(run),
+      try: (signal) => request(run, signal),
       catch: (cause) =>
         new LeaseStoreError({ store: "model", operation, reason: new Unavailable({ detail: String(cause) }) })
     })

@@ -8,8 +8,11 @@ import type { Server } from "./Server.ts"
 /** An operation on the store's data. It must be synchronous. */
 export type StoreOperation<A> = (store: LeaseStore["Service"]) => Effect.Effect<A, unknown>
 
-/** Runs an operation at the server. After a rejection, it may have run or may still run. */
-export type StoreRequest = <A>(operation: StoreOperation<A>) => Promise<A>
+/**
+ * Runs an operation at the server. After a rejection, it may have run or may still run. `signal` says that the caller
+ * has given up.
+ */
+export type StoreRequest = <A>(operation: StoreOperation<A>, signal?: AbortSignal) => Promise<A>
 
 const emptyStore = () => Effect.runSync(Effect.provide(LeaseStore, LeaseStore.layerMemory))
 
@@ -39,7 +42,7 @@ export class Store {
     for (const operation of this.#history) Effect.runSyncExit(operation(this.#data))
   }
 
-  /** Whether a process has read a lease with this epoch. */
+  /** Whether a process has read a lease with this epoch. A response after its timeout does not count. */
   hasShown(process: string, epoch: number): boolean {
     return this.#seen.has(`${process} ${epoch}`)
   }
@@ -49,9 +52,12 @@ export class Store {
     const note = (result: unknown) => {
       if (Predicate.hasProperty(result, "epoch")) this.#seen.add(`${client.name} ${Number(result.epoch)}`)
     }
-    return (operation) => {
+    return (operation, signal) => {
       const response = this.server.request(client, () => this.peek(operation))
-      void response.then(note, () => {})
+      void response.then(
+        (result) => signal?.aborted === true || note(result),
+        () => {}
+      )
       return response
     }
   }
