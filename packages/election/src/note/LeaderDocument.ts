@@ -11,8 +11,9 @@ import { Effect, Equal, Predicate, Schema, SchemaParser, SchemaTransformation, S
 
 import { Election } from "../Election.ts"
 import { askLeader, NoLeader } from "../leadership/askLeader.ts"
-import { keepUnknownFields, lostField } from "./keepUnknownFields.ts"
+import { keepUnknownFields } from "./keepUnknownFields.ts"
 import { LeaderNote, type OpenNote } from "./LeaderNote.ts"
+import { lostField } from "./lostField.ts"
 
 /** Holds this node's copy of a document that only the leader writes. */
 export interface LeaderDocument<A> {
@@ -163,7 +164,7 @@ const make = Effect.fnUntraced(function* <A>({ initial, name, schema }: LeaderDo
     const merged = keepUnknownFields(Schema.toEncoded(codec).ast, { stored, known, changed })
     const isFaithful = Equal.equals(merged, changed) || (yield* readAlike(merged, changed))
     const json = isFaithful ? merged : changed
-    const lost = lostField(codec, stored, json)
+    const lost = yield* lostField(roundTrip, { stored, known, next: json })
     if (lost !== undefined) {
       const detail = `the update would lose the field ${JSON.stringify(lost)}, which this node's schema does not know; run it on a node whose schema has that field`
       return yield* new DocumentInvalid({ document: name, detail })

@@ -4,7 +4,7 @@
  * Suppose that a new release has stored `{ limit: 1, banned: ["eve"] }`. An old node decodes that as `{ limit: 1 }`,
  * and changes it to `{ limit: 2 }`. It must store `{ limit: 2, banned: ["eve"] }`.
  */
-import { Equal, Option, Predicate, Result, Schema, SchemaAST, SchemaIssue, SchemaParser } from "effect"
+import { Equal, Option, Predicate, Schema, SchemaAST } from "effect"
 
 /** One value as JSON, at three stages of a change. */
 export interface Stages {
@@ -17,6 +17,7 @@ export interface Stages {
 /** Returns `changed` with the unknown fields of `stored`. `ast` describes the encoded value. */
 export const keepUnknownFields = (ast: SchemaAST.AST, stages: Stages): Schema.Json => {
   const { changed, known, stored } = stages
+  if (Equal.equals(known, changed)) return stored
   if (SchemaAST.isSuspend(ast)) return keepUnknownFields(ast.thunk(), stages)
   if (SchemaAST.isUnion(ast)) {
     const memberOf = (json: Schema.Json) => ast.types.find((type) => Schema.is(Schema.make<Schema.Top>(type))(json))
@@ -31,27 +32,6 @@ export const keepUnknownFields = (ast: SchemaAST.AST, stages: Stages): Schema.Js
     return inArray(ast, stored, known, changed)
   }
   return changed
-}
-
-/** The path of a field in `stored` that the codec does not know, and that `next` has lost. */
-export const lostField = (
-  codec: Schema.Codec<unknown, Schema.Json>,
-  stored: Schema.Json,
-  next: Schema.Json
-): string | undefined => {
-  const before = unknownFields(codec, stored)
-  if (before.length === 0) return undefined
-  // Elements may have moved, so only the names are compared.
-  const kept = Map.groupBy(unknownFields(codec, next), (path) => path.at(-1))
-  return before.find((path) => kept.get(path.at(-1))?.pop() === undefined)?.join(".")
-}
-
-const listIssues = SchemaIssue.makeFormatterStandardSchemaV1({ leafHook: ({ _tag }) => _tag })
-
-const unknownFields = (codec: Schema.Codec<unknown, Schema.Json>, json: Schema.Json) => {
-  const decoded = SchemaParser.decodeResult(codec)(json, { onExcessProperty: "error", errors: "all" })
-  const issues = Result.isSuccess(decoded) ? [] : listIssues(decoded.failure).issues
-  return issues.filter(({ message }) => message === "UnexpectedKey").map(({ path = [] }) => path.map(String))
 }
 
 type Fields = ReadonlyMap<string, Schema.Json>

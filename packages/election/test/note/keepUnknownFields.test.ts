@@ -127,10 +127,24 @@ describe("an old node's update of a LeaderDocument", () => {
     })
   )
 
+  it.effect("keeps the unknown fields in a string that it leaves alone", () =>
+    Effect.gen(function* () {
+      const schemaWith = (more) => Schema.Struct({ size: Schema.Int, text: Schema.fromJsonString(itemWith(more)) })
+      const { onNew } = yield* deploy(schemaWith, { size: 0, text: eve }, (value) => ({ ...value, size: 1 }))
+      assert.deepStrictEqual(onNew.value, { size: 1, text: eve })
+    })
+  )
+
   const tagged = (more) => Schema.Union([Schema.TaggedStruct("On", more), Schema.TaggedStruct("Off", {})])
 
   it.effect.each([
     ["a string", (more) => Schema.fromJsonString(itemWith(more)), eve, (item) => ({ ...item, size: 1 })],
+    [
+      "a member of a union that takes anything",
+      (more) => Schema.Array(Schema.Union([itemWith(more), Schema.Json])),
+      [eve],
+      ([item]) => [{ ...item, size: 1 }]
+    ],
     ["another member of a union", tagged, { _tag: "On", added: "x" }, () => ({ _tag: "Off" })],
     ["a schema that reorders and rewrites", rewrittenIfOld, [eve, ann], (items) => items.slice(0, 1)]
   ])("fails rather than lose a field to %s", ([_, schemaWith, first, change]) =>

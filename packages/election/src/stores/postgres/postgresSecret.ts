@@ -1,4 +1,5 @@
 /** Keeps the shards' secret from roles that may only read the table, as default privileges often allow. */
+import { logSeldom } from "@coterie/membership/internal/logSeldom"
 import { Effect } from "effect"
 
 import { Unavailable } from "../../ConsensusGroups.ts"
@@ -32,9 +33,11 @@ export const hidingSecret = Effect.fnUntraced(function* (
       )
     // Renewals queue behind a statement that waits for the table's lock.
     const transaction = ["SET LOCAL lock_timeout = 100", ...statements].map((sql) => ({ sql, parameters: [] }))
-    yield* Effect.mapError(
-      client.waitingForLocks([transaction]),
-      ({ detail }) => new Unavailable({ detail: `cannot hide the shards' secret in ${name}: ${detail}` })
+    yield* client.waitingForLocks([transaction]).pipe(
+      Effect.mapError(
+        ({ detail }) => new Unavailable({ detail: `cannot hide the shards' secret in ${name}: ${detail}` })
+      ),
+      Effect.tapError(({ detail }) => Effect.logWarning(waitsForTable, { detail }).pipe(logSeldom(`policy: ${name}`)))
     )
   })
   const hidden = yield* onceDone(makeStoreCall("postgres", timeout)("takeOver")(addPolicy))
@@ -47,6 +50,9 @@ export const hidingSecret = Effect.fnUntraced(function* (
       name === secretRecord ? Effect.andThen(hidden, store.takeOver(name, claim)) : store.takeOver(name, claim)
   } satisfies LeaseStore["Service"]
 })
+
+const waitsForTable =
+  "the row policy for the shards' secret needs a moment without other transactions on the table of leases; a first start waits for that"
 
 const lookUp = (table: string): SqlStatement => ({
   sql: "SELECT relrowsecurity AS is_secured, pg_has_role(relowner, 'USAGE') AS is_owner FROM pg_class WHERE oid = ?1::regclass",

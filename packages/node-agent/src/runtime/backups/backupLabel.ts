@@ -5,7 +5,7 @@
  * engines' own tools and earlier releases still open the file. Its last 512 bytes are JSON, padded with spaces, and the
  * SHA-256 of all that precedes it. A snapshot of etcd must end with exactly that hash, so ours replaces its own.
  *
- * A file without a label has no checksum of ours. If a flipped bit hides the label, the database is still sound.
+ * A file without a label has no checksum of ours. A SQLite file with a page in its place has lost its label.
  */
 import { createHash } from "node:crypto"
 import { createReadStream } from "node:fs"
@@ -87,11 +87,18 @@ export const checksumMismatch = (): DataDamaged =>
 
 const decodeLabel = Schema.decodeOption(Schema.fromJsonString(Label))
 
+const hasSparePage = (head: Buffer, sizeBytes: number): boolean =>
+  isSqlite(head) && head.length >= tailBytes && sizeBytes === (head.readUInt32BE(28) + 1) * pageBytesOf(head)
+
 /** Undefined if the file has no label. Rejects if it does not match its checksum. */
 export const checkLabel = async (path: string, signal?: AbortSignal): Promise<typeof Label.Type | undefined> => {
-  const start = Math.max(0, (await stat(path)).size - tailBytes)
+  const { size } = await stat(path)
+  const start = Math.max(0, size - tailBytes)
   const text = (await buffer(createReadStream(path, { start }))).toString("utf8", 0, tailBytes - hashBytes)
-  if (!text.startsWith(labelStart)) return undefined
+  if (!text.startsWith(labelStart)) {
+    if (hasSparePage(await buffer(createReadStream(path, { end: tailBytes })), size)) throw checksumMismatch()
+    return undefined
+  }
   if (!(await endsWithHash(path, signal))) throw checksumMismatch()
   return Option.getOrThrowWith(decodeLabel(text), checksumMismatch)
 }

@@ -131,7 +131,7 @@ const applyChanges = (value: unknown, changes: Changes | undefined): unknown => 
 
 const isLeaf: (tree: unknown) => tree is ReadonlyArray<unknown> = Array.isArray
 
-const hasMembers = (value: unknown): value is Members => {
+export const hasMembers = (value: unknown): value is Members => {
   if (typeof value !== "object" || value === null) return false
   const prototype: unknown = Object.getPrototypeOf(value)
   return Array.isArray(value) || prototype === Object.prototype || prototype === null
@@ -150,13 +150,13 @@ const mapMembers = (value: unknown, change: (member: unknown, key: string | numb
   return Object.fromEntries(Object.entries(value).map(([key, member]) => [key, change(member, key)]))
 }
 
-const alternatives = (candidates: Candidates): Candidates =>
+export const alternatives = (candidates: Candidates): Candidates =>
   candidates.flatMap((ast) => {
     if (SchemaAST.isUnion(ast)) return alternatives(ast.types)
     return SchemaAST.isSuspend(ast) ? alternatives([ast.thunk()]) : [ast]
   })
 
-const candidatesAt = (candidates: Candidates, key: string | number): Candidates => {
+export const candidatesAt = (candidates: Candidates, key: string | number): Candidates => {
   const found = alternatives(candidates).flatMap((ast) => {
     if (typeof key === "number") return SchemaAST.isArrays(ast) ? (ast.elements[key] ?? ast.rest) : []
     if (!SchemaAST.isObjects(ast)) return []

@@ -9,6 +9,7 @@ import { Predicate, Result, Schema, SchemaAST, SchemaIssue } from "effect"
 
 import { Annotated } from "../calls/Annotated.ts"
 import { describeThrown } from "../calls/values.ts"
+import { fieldInEmptyPart, hasEmptyPart } from "./emptySchemas.ts"
 import { annotate, CannotTravel, restore, survivesCopy } from "./exactForm.ts"
 
 /** The type of a message that no schema checks. */
@@ -67,8 +68,25 @@ export const messageCodec = (
  * An owner refuses a request with a field that it does not know. In a rolling deploy, it would otherwise run a new
  * caller's `dryRun` for real.
  */
-export const requestCodec = (type: MessageType<unknown> | undefined, options?: SchemaAST.ParseOptions): MessageCodec =>
-  messageCodec(type, options, { ...options, onExcessProperty: options?.onExcessProperty ?? "error" })
+export const requestCodec = (
+  type: MessageType<unknown> | undefined,
+  options?: SchemaAST.ParseOptions
+): MessageCodec => {
+  const { onExcessProperty = "error" } = options ?? {}
+  const codec = messageCodec(type, options, { ...options, onExcessProperty })
+  const ast = type !== undefined && "ast" in type ? SchemaAST.toEncoded(type.ast) : undefined
+  if (onExcessProperty === "ignore" || ast === undefined) return codec
+  // Not before the first request, because a recursive schema may be incomplete until then.
+  let mustCheck: boolean | undefined
+  return {
+    encode: codec.encode,
+    decode: (sent) => {
+      const path = (mustCheck ??= hasEmptyPart(ast)) ? fieldInEmptyPart(asAnnotated(sent).value, [ast]) : undefined
+      if (path !== undefined) throw new CannotTravel({ message: `Expected no excess property at ${path}` })
+      return codec.decode(sent)
+    }
+  }
+}
 
 /** What a codec threw, in one line. A schema's message has the path of the wrong field in its second line. */
 export const describeMismatch = (thrown: unknown): string => {

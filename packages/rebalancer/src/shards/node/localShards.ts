@@ -8,7 +8,7 @@ import { makeCallQueue } from "../calls/callQueue.ts"
 import { shardOfKey } from "../core/shardOfKey.ts"
 import { handOverTime } from "../host/leaveShards.ts"
 import type { StopGroup } from "../host/runningHandlers.ts"
-import { shardSetOptions } from "../model/ShardsOptions.ts"
+import { shardSetOptions, ShardsOptions } from "../model/ShardsOptions.ts"
 import type { ShardsService } from "../model/ShardsService.ts"
 import { ShardsStopped } from "../model/ShardsStopped.ts"
 import { deliverReads, type ShardCode, soleHost } from "../standbys/hostWork.ts"
@@ -31,7 +31,9 @@ const handOver = Duration.seconds(10)
 export const makeLocalShards = Effect.fnUntraced(function* <State, R, R2>(
   input: typeof LocalOptions.Type & ShardCode<State, R, R2>
 ) {
-  const { name, shards: count } = yield* checkOptions("Shards", LocalOptions, input, ["run", "state"])
+  // It takes the options of a cluster too, so that a program can swap the two layers.
+  const others = [...Object.keys(ShardsOptions.fields), "run", "state"]
+  const { name, shards: count } = yield* checkOptions("Shards", LocalOptions, input, others)
   const starts = watchStarts(count)
   const { reads, work } = yield* starts.host({ ...soleHost({ name, shards: count }), self, handOver }, input)
   const sendRead = makeCallQueue(deliverReads(reads)).send

@@ -1,7 +1,7 @@
 /** A rolling deploy adds a field to each kind of message, and a later one removes it. */
 import { TestCluster } from "@coterie/election/testing"
 import { assert, describe, it } from "@effect/vitest"
-import { DateTime, Effect, Logger, Schema, Stream, Tracer } from "effect"
+import { DateTime, Effect, Logger, Schema, type Scope, Stream, Tracer } from "effect"
 import { Rpc, RpcGroup } from "effect/rpc"
 
 import { ShardKind } from "../../../src/index.ts"
@@ -9,12 +9,14 @@ import { ShardKind } from "../../../src/index.ts"
 const at = DateTime.makeUnsafe(0)
 const patiently = { timeout: "30 seconds" }
 
-/** Each handler sends back what it got, with the field if its release has it. `at` makes a message travel with notes. */
-const release = (hasField, options = {}) => {
-  const Message = Schema.Struct({
+const messageWith = (hasField) =>
+  Schema.Struct({
     at: Schema.optionalKey(Schema.DateTimeUtc),
     ...(hasField && { dryRun: Schema.optionalKey(Schema.Boolean) })
   })
+
+/** Each handler sends back what it got, with the field if its release has it. `at` makes a message travel with notes. */
+const release = (hasField, options = {}, Message = messageWith(hasField)) => {
   const runs = []
   const handle = (request) => Effect.sync(() => (runs.push(request), { ...request, ...(hasField && { dryRun: true }) }))
   const rpcs = RpcGroup.make(
@@ -54,13 +56,11 @@ const release = (hasField, options = {}) => {
   }
 }
 
-const between = Effect.fnUntraced(
-  function* (caller, owner, request) {
-    const cluster = yield* TestCluster.make({ layer: (self) => (self === "c" ? caller.caller : owner.owner) })
-    return yield* cluster.run("c", caller.send(request))
-  },
-  Effect.provide(Logger.layer([]))
-)
+const between = (caller, owner, request): Effect.Effect<ReadonlyArray<object>, never, Scope.Scope> =>
+  TestCluster.make({ layer: (self) => (self === "c" ? caller.caller : owner.owner) }).pipe(
+    Effect.flatMap((cluster) => cluster.run("c", caller.send(request))),
+    Effect.provide(Logger.layer([]))
+  ) as never
 
 describe.each([{}, { at }])("a field beside %j", (rest) => {
   it.effect("is refused by name, and nothing runs, if only the caller has it", () =>
@@ -90,11 +90,23 @@ describe.each([{}, { at }])("a field beside %j", (rest) => {
   )
 })
 
+it.effect.each([
+  ["an empty struct", Schema.Struct({})],
+  ["void", Schema.Void]
+])("the first field of a request that was %s is refused too", ([_, Message]) =>
+  Effect.gen(function* () {
+    const owner = release(false, {}, Message)
+    for (const { failure } of yield* between(release(true), owner, { dryRun: true }))
+      assert.deepStrictEqual([failure.outcome, failure.message.includes("dryRun")], ["notRun", true])
+    assert.isEmpty(owner.runs)
+  })
+)
+
 describe("an annotation of effect/rpc", () => {
-  const call = (rpc, reply) => {
+  const call = (rpc, reply?): Effect.Effect<unknown, Error> => {
     const kind = ShardKind.make({ name: "users", shards: 1, rpcs: RpcGroup.make(rpc) })
     const run = () => kind.entities(() => Effect.succeed({ Get: () => Effect.succeed(reply) }))
-    return Effect.provide(kind.client("ann").Get(), [kind.layerLocal({ run }), Logger.layer([])])
+    return Effect.provide(kind.client("ann").Get(), [kind.layerLocal({ run }), Logger.layer([])]) as never
   }
 
   it.live("ParseOptions applies to replies too", () =>

@@ -47,11 +47,8 @@ const methodOf = (rpc: AnyRpc, defaults: SchemaAST.ParseOptions): Method => {
   const options = { ...defaults, ...Context.getOrUndefined(annotations, obeyed.parseOptions) }
   const tracing = Context.getOrUndefined(annotations, obeyed.tracing) ?? "both"
   const isVoid = SchemaAST.isVoid(payloadSchema.ast)
-  const head = { type: Schema.Literal(type) }
-  const request = requestCodec(
-    isVoid ? Schema.Struct(head) : Schema.Struct({ ...head, payload: payloadSchema }),
-    options
-  )
+  const Payload = isVoid ? Schema.optionalKey(payloadSchema) : payloadSchema
+  const request = requestCodec(Schema.Struct({ type: Schema.Literal(type), payload: Payload }), options)
   const isStream = "~effect/rpc/RpcSchema/StreamSchema" in successSchema
   const { error = Schema.Never, success = successSchema } = isStream ? successSchema : {}
   const method: Method = {
