@@ -4,7 +4,7 @@ import { setTimeout } from "node:timers/promises"
 
 import { LeadershipLost } from "@coterie/election"
 import { freePorts, pollUntil } from "@coterie/tools-engines"
-import { assert, describe, it, vi } from "@effect/vitest"
+import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
 import { joinElection, lead, type Leading, type LeadOptions } from "../src/lead.ts"

@@ -34,13 +34,15 @@ const fieldsIn = (
       fieldsIn(one, [...path, String(index)], (other) => rebuild(json.with(index, other)))
     )
   if (!isObject(json)) return []
-  return Object.entries(json).flatMap(([key, value]) => [
-    {
+  const entries = Object.entries(json)
+  return entries.flatMap(([key, value], index) => {
+    const field: Field = {
       path: [...path, key],
-      without: () => rebuild(Object.fromEntries(Object.entries(json).filter(([name]) => name !== key)))
-    },
-    ...fieldsIn(value, [...path, key], (other) => rebuild({ ...json, [key]: other }))
-  ])
+      without: () => rebuild(Object.fromEntries(entries.toSpliced(index, 1)))
+    }
+    const replace = (other: Schema.Json) => rebuild(Object.fromEntries(entries.with(index, [key, other])))
+    return [field].concat(fieldsIn(value, field.path, replace))
+  })
 }
 
 const byName = (json: Schema.Json) => Map.groupBy(fieldsIn(json), ({ path }) => path.at(-1))
@@ -51,7 +53,9 @@ export const lostField = Effect.fnUntraced(function* <E>(
   { known, next, stored }: Readonly<Record<"known" | "next" | "stored", Schema.Json>>
 ) {
   if (Equal.equals(stored, known)) return undefined
-  const [inKnown, inNext, inNextKnown] = [byName(known), byName(next), byName(yield* roundTrip(next))]
+  const inKnown = byName(known)
+  const inNext = byName(next)
+  const inNextKnown = byName(yield* roundTrip(next))
   for (const [name, fields] of byName(stored)) {
     const count = (all: typeof inKnown) => all.get(name)?.length ?? 0
     if (fields.length - count(inKnown) <= Math.max(0, count(inNext) - count(inNextKnown))) continue

@@ -78,6 +78,9 @@ const plans = fc.uniqueArray(
   { selector: ({ id }) => id, minLength: 2 }
 )
 
+const besideText = (more) => Schema.Struct({ size: Schema.Int, text: Schema.fromJsonString(itemWith(more)) })
+const tagged = (more) => Schema.Union([Schema.TaggedStruct("On", more), Schema.TaggedStruct("Off", {})])
+
 describe("an old node's update of a LeaderDocument", () => {
   for (const [name, [collectionOf, make, list]] of Object.entries(collections))
     it.effect(`stores its result with the unknown fields, or fails and stores nothing (${name})`, () =>
@@ -129,13 +132,10 @@ describe("an old node's update of a LeaderDocument", () => {
 
   it.effect("keeps the unknown fields in a string that it leaves alone", () =>
     Effect.gen(function* () {
-      const schemaWith = (more) => Schema.Struct({ size: Schema.Int, text: Schema.fromJsonString(itemWith(more)) })
-      const { onNew } = yield* deploy(schemaWith, { size: 0, text: eve }, (value) => ({ ...value, size: 1 }))
+      const { onNew } = yield* deploy(besideText, { size: 0, text: eve }, (value) => ({ ...value, size: 1 }))
       assert.deepStrictEqual(onNew.value, { size: 1, text: eve })
     })
   )
-
-  const tagged = (more) => Schema.Union([Schema.TaggedStruct("On", more), Schema.TaggedStruct("Off", {})])
 
   it.effect.each([
     ["a string", (more) => Schema.fromJsonString(itemWith(more)), eve, (item) => ({ ...item, size: 1 })],
@@ -147,7 +147,7 @@ describe("an old node's update of a LeaderDocument", () => {
     ],
     ["another member of a union", tagged, { _tag: "On", added: "x" }, () => ({ _tag: "Off" })],
     ["a schema that reorders and rewrites", rewrittenIfOld, [eve, ann], (items) => items.slice(0, 1)]
-  ])("fails rather than lose a field to %s", ([_, schemaWith, first, change]) =>
+  ])("fails rather than lose a field to %s", ([, schemaWith, first, change]) =>
     Effect.gen(function* () {
       const { onNew, refusal } = yield* deploy(schemaWith, first, change)
       assert.include(refusal, "added")

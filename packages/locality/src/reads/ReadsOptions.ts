@@ -6,7 +6,7 @@ import {
   timeProblem,
   wrongOption
 } from "@coterie/membership/internal/options"
-import { Duration, Effect, Schema } from "effect"
+import { Duration, type Effect, Schema } from "effect"
 
 const isOrigin = (text: string): boolean =>
   /^https?:\/\/[^,]+$/.test(text) && URL.canParse(text) && new URL(text).href === `${new URL(text).origin}/`

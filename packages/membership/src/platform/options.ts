@@ -135,7 +135,7 @@ export const checkOptions = <S extends Schema.Top>(
   input: S["~type.make.in"] | OptionsInput<S>,
   others: ReadonlyArray<string> = []
 ): Effect.Effect<S["Type"]> =>
-  Effect.catch(decode(schema, input, others), (problem) => Effect.die(new OptionInvalid({ of, ...problem })))
+  decode(schema, input, others).pipe(Effect.catch((problem) => Effect.die(new OptionInvalid({ of, ...problem }))))
 
 /** Checks options for a layer that has its own error. Fails with a `Refusal` whose `detail` says what is wrong. */
 export const checked = <S extends Schema.Top, E>(

@@ -1,7 +1,7 @@
 /** The compiler misses a misspelt option in a variable, and a misspelt `lease` or `secret` must not pass unnoticed. */
 import { Predicate, SchemaAST } from "effect"
 
-import { nearestWord } from "./nearestWord.ts"
+import { nearestWord } from "./core/nearestWord.ts"
 
 interface Problem {
   readonly option: string

@@ -142,7 +142,8 @@ describe.skipIf(!requireEngine("postgres", "the table of leases").available)("th
     it.effect.each(["new", "stored"])("hides a %s secret from a role that may only read, and nothing else", (age) =>
       Effect.gen(function* () {
         const server = yield* database(`secret_${age}`)
-        const [reader, worker] = [`reader_${age}`, `worker_${age}`]
+        const reader = `reader_${age}`
+        const worker = `worker_${age}`
         yield* server.query(`CREATE ROLE ${reader}; CREATE ROLE ${worker} LOGIN; ${oldTable("public")};
           GRANT SELECT ON coterie_lease TO ${reader}; GRANT SELECT, INSERT, UPDATE ON coterie_lease TO ${worker}`)
         const owner = yield* openAs(server)

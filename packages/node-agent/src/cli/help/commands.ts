@@ -1,5 +1,5 @@
 /** The commands about the program itself. */
-import { nearestWord } from "@coterie/membership/internal/nearestWord"
+import { nearestWord } from "@coterie/membership/internal/core/nearestWord"
 import { Console, Effect, Schema } from "effect"
 import { Argument, Command, type Completions } from "effect/cli"
 

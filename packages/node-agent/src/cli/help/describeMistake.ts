@@ -1,5 +1,5 @@
 /** The parser's errors in the words of the help. */
-import { nearestWord } from "@coterie/membership/internal/nearestWord"
+import { nearestWord } from "@coterie/membership/internal/core/nearestWord"
 import type { CliError, CommandSpec } from "effect/cli"
 
 import { featureOfCommand } from "../../core/missingCommands.ts"

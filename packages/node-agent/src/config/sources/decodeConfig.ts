@@ -1,5 +1,5 @@
 /** Checks a source tree against the schema and words what is wrong for the operator who wrote it. */
-import { nearestWord } from "@coterie/membership/internal/nearestWord"
+import { nearestWord } from "@coterie/membership/internal/core/nearestWord"
 import { Result, Schema, type SchemaAST, SchemaIssue } from "effect"
 
 import { unknownKey } from "../configValues.ts"

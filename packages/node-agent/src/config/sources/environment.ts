@@ -5,7 +5,7 @@
  * Variables without two underscores are ours only when they name a key at the top; others are left alone, because
  * Kubernetes sets COTERIE_PORT and the like for a service of our name.
  */
-import { nearestWord } from "@coterie/membership/internal/nearestWord"
+import { nearestWord } from "@coterie/membership/internal/core/nearestWord"
 import type { Schema } from "effect"
 
 import { remedyFor } from "../unknownSettings.ts"

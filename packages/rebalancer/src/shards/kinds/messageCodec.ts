@@ -81,7 +81,8 @@ export const requestCodec = (
   return {
     encode: codec.encode,
     decode: (sent) => {
-      const path = (mustCheck ??= hasEmptyPart(ast)) ? fieldInEmptyPart(asAnnotated(sent).value, [ast]) : undefined
+      mustCheck ??= hasEmptyPart(ast)
+      const path = mustCheck ? fieldInEmptyPart(asAnnotated(sent).value, [ast]) : undefined
       if (path !== undefined) throw new CannotTravel({ message: `Expected no excess property at ${path}` })
       return codec.decode(sent)
     }

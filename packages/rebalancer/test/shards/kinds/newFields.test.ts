@@ -15,6 +15,8 @@ const messageWith = (hasField) =>
     ...(hasField && { dryRun: Schema.optionalKey(Schema.Boolean) })
   })
 
+const first = (stream) => Effect.map(Stream.runCollect(stream), ([item]) => item)
+
 /** Each handler sends back what it got, with the field if its release has it. `at` makes a message travel with notes. */
 const release = (hasField, options = {}, Message = messageWith(hasField)) => {
   const runs = []
@@ -35,7 +37,6 @@ const release = (hasField, options = {}, Message = messageWith(hasField)) => {
     Plain.answer(({ question }) => handle(question)),
     Plain.stream(({ question }) => entity.Watch(question))
   )
-  const first = (stream) => Effect.map(Stream.runCollect(stream), ([item]) => item)
   return {
     runs,
     owner: ShardKind.merge(
@@ -83,7 +84,7 @@ describe.each([{}, { at }])("a field beside %j", (rest) => {
       release(false, { onExcessProperty: "ignore" }),
       { ...rest, dryRun: true }
     ]
-  ])("does no harm if %s", ([_, caller, owner, request]) =>
+  ])("does no harm if %s", ([, caller, owner, request]) =>
     Effect.gen(function* () {
       for (const { success } of yield* between(caller, owner, request)) assert.deepStrictEqual(success, rest)
     })
@@ -93,7 +94,7 @@ describe.each([{}, { at }])("a field beside %j", (rest) => {
 it.effect.each([
   ["an empty struct", Schema.Struct({})],
   ["void", Schema.Void]
-])("the first field of a request that was %s is refused too", ([_, Message]) =>
+])("the first field of a request that was %s is refused too", ([, Message]) =>
   Effect.gen(function* () {
     const owner = release(false, {}, Message)
     for (const { failure } of yield* between(release(true), owner, { dryRun: true }))
@@ -102,13 +103,13 @@ it.effect.each([
   })
 )
 
-describe("an annotation of effect/rpc", () => {
-  const call = (rpc, reply?): Effect.Effect<unknown, Error> => {
-    const kind = ShardKind.make({ name: "users", shards: 1, rpcs: RpcGroup.make(rpc) })
-    const run = () => kind.entities(() => Effect.succeed({ Get: () => Effect.succeed(reply) }))
-    return Effect.provide(kind.client("ann").Get(), [kind.layerLocal({ run }), Logger.layer([])]) as never
-  }
+const call = (rpc, reply?): Effect.Effect<unknown, Error> => {
+  const kind = ShardKind.make({ name: "users", shards: 1, rpcs: RpcGroup.make(rpc) })
+  const run = () => kind.entities(() => Effect.succeed({ Get: () => Effect.succeed(reply) }))
+  return Effect.provide(kind.client("ann").Get(), [kind.layerLocal({ run }), Logger.layer([])]) as never
+}
 
+describe("an annotation of effect/rpc", () => {
   it.live("ParseOptions applies to replies too", () =>
     Effect.gen(function* () {
       const rpc = Rpc.make("Get", { success: Schema.Struct({ name: Schema.String }) })

@@ -1,5 +1,4 @@
 import { assert, it } from "@effect/vitest"
-import { vi } from "vitest"
 
 import { runShards } from "../../../src/runShards.ts"
 

@@ -2,7 +2,7 @@
  * Checks that a snapshot's fields have the shapes that their types promise: it may come from JSON, or from a program
  * without types.
  */
-import { nearestWord } from "@coterie/membership/internal/nearestWord"
+import { nearestWord } from "@coterie/membership/internal/core/nearestWord"
 
 type Fields = Readonly<Record<string, unknown>>
 type Fault = string | undefined

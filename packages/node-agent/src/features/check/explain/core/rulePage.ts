@@ -1,6 +1,6 @@
 /** A rule's page, for the terminal and for the manual. */
 import type { RuleInfo } from "@coterie/election/rules"
-import { nearestWord } from "@coterie/membership/internal/nearestWord"
+import { nearestWord } from "@coterie/membership/internal/core/nearestWord"
 
 import { wrapWords } from "../../../../core/wrapWords.ts"
 
