@@ -3,7 +3,6 @@ import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, type Layer, Redacted } from "effect"
 
 import { layerEtcd as groupsOfEtcd } from "../src/engines/etcd/etcd.ts"
-import { layerNats as groupsOfNats } from "../src/engines/nats/nats.ts"
 import { layerRqlite as groupsOfRqlite } from "../src/engines/rqlite/rqlite.ts"
 import { LeasedQuorumElection, LeaseElection } from "../src/index.ts"
 import { layerEtcd } from "../src/stores/etcd/etcd.ts"
@@ -36,8 +35,7 @@ describe("a layer with a wrong option", () => {
       'store/etcd: urls[0] must be an http or https origin such as http://127.0.0.1:2379, not "127.0.0.1:2379"'
     ],
     [groupsOfRqlite({ verifyWindow: 0 }), `engine/rqlite: verifyWindow ${none} 0`],
-    [groupsOfEtcd({ probeTimeout: 0 }), `engine/etcd: probeTimeout ${none} 0`],
-    [groupsOfNats({ url: "nats://127.0.0.1:1", statusTimeout: 0 }), `engine/nats: statusTimeout ${none} 0`]
+    [groupsOfEtcd({ probeTimeout: 0 }), `engine/etcd: probeTimeout ${none} 0`]
   ] as ReadonlyArray<[Layer.Layer<unknown>, string]>)("%#: says so in one sentence", ([layer, sentence]) =>
     Effect.gen(function* () {
       const cause = yield* Effect.flip(Effect.sandbox(Effect.provide(Effect.void, layer)))

@@ -6,7 +6,7 @@ import { withDaemon } from "./withDaemon.ts"
 
 /** Modules of locality, the planner and the engines' drivers, in a checkout or in a user's folder. */
 const notChosen =
-  /(packages|@coterie)\/(locality|rebalancer|election\/(src|dist)\/engines\/(rqlite|etcd|nats))|node_modules\/(ioredis|@redis|@nats-io)\//
+  /(packages|@coterie)\/(locality|rebalancer|election\/(src|dist)\/engines\/(rqlite|etcd))|\/engines\/\w+\/driver\/|node_modules\/(ioredis|@redis|@nats-io)\//
 
 /** `program` are the arguments of Node that start the example. Throws unless it works, and loads only what it chose. */
 export const tryCustomAgent = async (program: ReadonlyArray<string>): Promise<void> => {

@@ -24,7 +24,7 @@ it("coterie agent without a backend loads no driver, no SQL console, and neither
   const modules = await withDaemon(coterie, {}, () => undefined)
   assert.isTrue(modules.some((url) => url.endsWith("/features/slots/offLayer.ts")))
   const off =
-    /(election|rebalancer)\/src\/engines\/(rqlite|etcd|nats|valkey)|pglite|tables\.ts|features\/sql\/(?!feature|commands)|ioredis|@redis|@nats-io|\/locality\/(placer|spread)\/|\/(slots|rebalancer)\/layer\.ts|startPrimaries/
+    /election\/src\/engines\/(rqlite|etcd)|\/engines\/\w+\/driver\/|pglite|tables\.ts|features\/sql\/(?!feature|commands)|ioredis|@redis|@nats-io|\/locality\/(placer|spread)\/|\/(slots|rebalancer)\/layer\.ts|startPrimaries/
   assert.deepStrictEqual(
     modules.filter((url) => off.test(url)),
     []

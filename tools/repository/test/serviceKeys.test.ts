@@ -17,9 +17,12 @@ it("every service has the key that testdata/serviceKeys.txt lists", async () => 
   await expect(lines.join("")).toMatchFileSnapshot("testdata/serviceKeys.txt")
 })
 
-it("a key begins with the name of its package, and belongs to one service", () => {
+/** The package that first had a service. Valkey's driver has moved to the agent. */
+const firstOwnerOf = ({ key, owner }) => (key.includes("/rebalancer/engine/valkey/") ? "rebalancer" : owner)
+
+it("a key begins with the name of its first package, and belongs to one service", () => {
   assert.deepStrictEqual(
-    all.filter(({ key, owner }) => !key.startsWith(`@coterie/${owner}/`)),
+    all.filter((service) => !service.key.startsWith(`@coterie/${firstOwnerOf(service)}/`)),
     []
   )
   assert.strictEqual(new Set(all.map(({ key }) => key)).size, all.length)

@@ -13,7 +13,7 @@ import { isHealthyVoter, type MemberRemoval } from "../../src/engines/members/co
 import { nextRemovalStep, type RemovalStep } from "../../src/engines/members/core/nextRemovalStep.ts"
 import type { GroupMembers, MembersView } from "../../src/GroupMembers.ts"
 import { freeze } from "./freeze.ts"
-import { groupOf, membersAt } from "./membersDrivers.ts"
+import { type DriverAt, groupOf } from "./membersDrivers.ts"
 import { present } from "./present.ts"
 
 const patiently = Schedule.upTo(Schedule.spaced("100 millis"), { duration: "90 seconds" })
@@ -47,7 +47,7 @@ interface Driving {
   ) => Effect.Effect<unknown, unknown>
 }
 
-const makeOperator = Effect.fnUntraced(function* (cluster: ChangingCluster) {
+const makeOperator = Effect.fnUntraced(function* (cluster: ChangingCluster, driverAt: DriverAt) {
   const scope = yield* Effect.scope
   const drivers = new Map<string, GroupMembers["Service"]>()
   const hung = new Set<string>()
@@ -57,7 +57,7 @@ const makeOperator = Effect.fnUntraced(function* (cluster: ChangingCluster) {
   const read = Effect.gen(function* () {
     const running = [...cluster.nodes.values()].filter(({ id, pid }) => pid !== undefined && !hung.has(id))
     const { url } = present(running[turn % running.length])
-    const driver = drivers.get(url) ?? (yield* membersAt(cluster.engine, url))
+    const driver = drivers.get(url) ?? (yield* driverAt(url))
     drivers.set(url, driver)
     return yield* Effect.tapError(driver.read(groupOf(cluster.engine)), () => Effect.sync(() => turn++))
   }).pipe(Effect.retry(patiently), Scope.provide(scope))
@@ -134,11 +134,14 @@ class Shared extends Context.Service<Shared, Operator>()("@coterie/election/test
  * common faults, an older version gets only the first: the others test our rules, and the contract of `GroupMembers`
  * tests what those need of each version.
  */
-export const describeFaults = (engine: ChangingEngine, faults: ReadonlyArray<Fault>): void => {
+export const describeFaults = (engine: ChangingEngine, driverAt: DriverAt, faults: ReadonlyArray<Fault>): void => {
   const versions = requireVersions(engine, "removals")
   for (const [index, { available, name, program }] of versions.entries()) {
     const own = faults.filter((fault) => index === versions.length - 1 || commonFaults.indexOf(fault) < 1)
-    const shared = Layer.effect(Shared, Effect.flatMap(startChangingCluster(engine, { program }), makeOperator))
+    const shared = Layer.effect(
+      Shared,
+      Effect.flatMap(startChangingCluster(engine, { program }), (cluster) => makeOperator(cluster, driverAt))
+    )
     describe.skipIf(!available)(`replacing a member of ${name}`, () => {
       layer(shared, { excludeTestServices: true, timeout: "2 minutes" })((it) => {
         for (const [name, run] of own) it.effect(name, () => Shared.use((operator) => underWriter(operator, run)))

@@ -33,7 +33,7 @@ const concepts = {
     Fencing: /^fence\//,
     "The leader's state": /^note\//,
     "An engine's groups": /^ConsensusGroups|^engines\//,
-    "Drivers of rqlite, etcd and NATS": /^engines\/(rqlite|etcd|nats)\//,
+    "Drivers of rqlite and etcd": /^engines\/(rqlite|etcd)\//,
     "Changing a group's members": /^GroupMembers|^engines\/members\//,
     Diagnosis: /^EngineReading|^engines\/(diagnosis|raft|core)\//,
     "Read levels": /^engines\/reads\//,
@@ -57,7 +57,6 @@ const concepts = {
     "The planner": /^planner/i,
     "Operators' decisions": /^overrides\//,
     Replicas: /^replicas|^engines\/members\//,
-    "Valkey and Redis": /^engines\/valkey\//,
     Testing: /^test|^shards\/memory\//
   },
   "node-agent": {
@@ -68,6 +67,8 @@ const concepts = {
     Configuration: /^config\//,
     "Routes, commands and tables": /^(api|cli|tables)\//,
     Engines: /^runtime\/engines\//,
+    "The driver of NATS": /^engines\/nats\//,
+    "The driver of Valkey and Redis": /^engines\/valkey\//,
     "The API's client": /^AgentApi/
   }
 }

@@ -67,7 +67,7 @@ const listed = [
 
   ["The driver of rqlite", "election/src/engines/rqlite/RqliteOptions.ts", "RqliteOptions"],
   ["The driver of etcd", "election/src/engines/etcd/EtcdOptions.ts", "EtcdOptions"],
-  ["The driver of NATS", "election/src/engines/nats/NatsOptions.ts", "NatsOptions"],
+  ["The driver of NATS", "node-agent/src/engines/nats/driver/NatsOptions.ts", "NatsOptions"],
   ["`LeaderLocality`", "locality/src/LocalityOptions.ts", "LocalityOptions"],
 
   ["`Rebalancer`", "rebalancer/src/sweep/RebalancerOptions.ts", "RebalancerOptions"],

@@ -2,8 +2,8 @@
  * The process that balances, apart from the trial so that it can be killed. Its arguments are how long it measures
  * before it plans, such as `4 seconds`, and addresses of the cluster's nodes. It prints each event as a line of JSON.
  */
+import { layerValkey, ValkeyCluster } from "@coterie/node-agent/engine/valkey"
 import { Planner, Rebalancer } from "@coterie/rebalancer"
-import { layerValkey, ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
 import { Duration, Effect, Layer, Stream } from "effect"
 
 const [, , window = "", ...nodes] = process.argv

@@ -1,5 +1,5 @@
 /** Runs one scenario under skewed load and says what it did to balance, waits and writes. */
-import type { ValkeyEvent } from "@coterie/rebalancer/engine/valkey"
+import type { ValkeyEvent } from "@coterie/node-agent/engine/valkey"
 import { Duration, Effect } from "effect"
 
 import type { ScenarioReport } from "./ScenarioReport.ts"

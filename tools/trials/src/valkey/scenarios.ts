@@ -5,7 +5,7 @@
 import { execFile } from "node:child_process"
 import { promisify, stripVTControlCharacters } from "node:util"
 
-import type { ValkeyEvent } from "@coterie/rebalancer/engine/valkey"
+import type { ValkeyEvent } from "@coterie/node-agent/engine/valkey"
 import { locateCommand } from "@coterie/tools-engines"
 import { Deferred, Effect, type Scope } from "effect"
 

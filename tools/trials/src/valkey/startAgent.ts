@@ -3,7 +3,7 @@ import { spawn } from "node:child_process"
 import { join } from "node:path"
 import { createInterface } from "node:readline"
 
-import type { ValkeyEvent } from "@coterie/rebalancer/engine/valkey"
+import type { ValkeyEvent } from "@coterie/node-agent/engine/valkey"
 import { Effect, type Scope } from "effect"
 
 /**

@@ -35,7 +35,7 @@ export interface MembersDriver {
 /** Readings further apart than this say nothing about the time between them. */
 const gapMillisMax = 30_000
 
-/** The port over a driver. */
+/** Builds `GroupMembers` from a driver that observes groups. */
 export const membersOver = ({ engine, list, localFlags, observe }: MembersDriver): GroupMembers["Service"] => {
   const silences = new Map<string, { readonly atMillis: number; readonly since: ReadonlyMap<string, number> }>()
   const read = Effect.fnUntraced(function* (group: string) {
@@ -91,6 +91,7 @@ export const isAheadOfLeader = <E>(
         (end) => end < applied
       )
 
+/** The outcome of a change that the engine has accepted. */
 export const accepted: ChangeOutcome = { _tag: "Accepted" }
 
 /** The outcome of a change that this engine doesn't have. */

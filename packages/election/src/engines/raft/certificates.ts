@@ -33,8 +33,8 @@ export const readChains = (
   ).pipe(Effect.map((outcomes) => new Map(outcomes)))
 
 /**
- * The chain at a peer port, or none. Its CA is often not the clients', so it is read without being verified. Nothing is
- * sent.
+ * Reads the chain of certificates at a peer port, if it has one. Its CA is often not the clients', so it is read
+ * without being verified. Nothing is sent.
  */
 export const readPeerChain = (
   origin: string,

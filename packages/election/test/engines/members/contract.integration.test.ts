@@ -1,36 +1,4 @@
-import { type ChangingEngine, requireVersions, startChangingCluster } from "@coterie/tools-engines"
-import { describe, layer } from "@effect/vitest"
-import { Effect, Layer } from "effect"
+import { describeMembersContract } from "../../support/membersContract.ts"
+import { membersAt } from "../../support/membersDrivers.ts"
 
-import { groupMembersContract, MembersWorld } from "../../../src/testing/index.ts"
-import { freeze } from "../../support/freeze.ts"
-import { groupOf, membersAt } from "../../support/membersDrivers.ts"
-import { present } from "../../support/present.ts"
-
-const worldOf = (engine: ChangingEngine, program: string | undefined) =>
-  Layer.effect(
-    MembersWorld,
-    Effect.gen(function* () {
-      const cluster = yield* startChangingCluster(engine, { program })
-      return MembersWorld.of({
-        group: groupOf(engine),
-        local: "n2",
-        members: yield* membersAt(engine, cluster.node("n2").url),
-        hang: (name) => Effect.sync(() => freeze(present(cluster.node(name).pid))),
-        resume: (name) => cluster.node(name).resume,
-        kill: (name) => cluster.node(name).kill,
-        newcomer: cluster.place,
-        start: (newcomer, { command }) => cluster.start(newcomer, command)
-      })
-    })
-  )
-
-for (const engine of ["rqlite", "etcd", "nats"] as const) {
-  for (const { available, name, program } of requireVersions(engine, "GroupMembers")) {
-    describe.skipIf(!available)(`GroupMembers on ${name}`, () => {
-      layer(worldOf(engine, program), { excludeTestServices: true, timeout: "2 minutes" })((it) => {
-        for (const { name, run } of groupMembersContract) it.effect(name, () => run)
-      })
-    })
-  }
-}
+for (const engine of ["rqlite", "etcd"] as const) describeMembersContract(engine, (url) => membersAt(engine, url))

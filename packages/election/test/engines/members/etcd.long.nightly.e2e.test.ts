@@ -10,7 +10,9 @@ import { membersAt, userOf } from "../../support/membersDrivers.ts"
 import { present } from "../../support/present.ts"
 import { commonFaults, describeFaults, said } from "../../support/removals.ts"
 
-describeFaults("etcd", [
+const driverAt = (url: string) => membersAt("etcd", url)
+
+describeFaults("etcd", driverAt, [
   ...commonFaults,
   [
     "a learner that died after catching up is not promoted; a cancel removes it, but not another one's learner",

@@ -30,7 +30,9 @@ const execute = (url: string, sql: string) =>
     })
   )
 
-describeFaults("rqlite", [
+const driverAt = (url: string) => membersAt("rqlite", url)
+
+describeFaults("rqlite", driverAt, [
   ...commonFaults,
   ownNameFault,
   [

@@ -48,7 +48,7 @@ export const nats = defineEngine({
         : undefined
     }
   },
-  diagnosis: Effect.promise(async () => (await import("@coterie/election/engine/nats")).natsDiagnosis),
+  diagnosis: Effect.promise(async () => (await import("./driver/nats.ts")).natsDiagnosis),
   open: (engine, key) => Effect.flatMap(sessionLayer, ({ open }) => open(engine, key)),
   members: (engine, key) => Layer.unwrap(Effect.flatMap(sessionLayer, ({ members }) => members(engine, key)))
 })

@@ -1,6 +1,5 @@
 /** The drivers of NATS. */
 import { ConsensusGroups } from "@coterie/election"
-import { layerNats, natsShowsAgents } from "@coterie/election/engine/nats"
 import { plural } from "@coterie/election/rules"
 import { Context, Duration, Effect, Layer, Redacted } from "effect"
 
@@ -8,6 +7,7 @@ import type { Login } from "../../config/sections/engineKeys.ts"
 import { readNamed, readTls, refuseUnread, userOf } from "../../runtime/engines/credentials.ts"
 import { engineProblemOf, type EngineSession } from "../../runtime/engines/EngineSession.ts"
 import type { NatsConfig } from "./config.ts"
+import { layerNats, natsShowsAgents } from "./driver/nats.ts"
 
 const optionsOf = Effect.fnUntraced(function* (engine: NatsConfig, key: string) {
   const { consumers, servers, system, tls, url } = engine
@@ -75,6 +75,6 @@ export const open = Effect.fnUntraced(function* (engine: NatsConfig, key: string
 
 /** The driver that changes its members. */
 export const members = Effect.fnUntraced(function* (engine: NatsConfig, key: string) {
-  const { layerNatsMembers } = yield* Effect.promise(() => import("@coterie/election/members/nats"))
+  const { layerNatsMembers } = yield* Effect.promise(() => import("./driver/members.ts"))
   return layerNatsMembers(yield* optionsOf(engine, key))
 })

@@ -1,8 +1,8 @@
 /** What is known about servers and Sentinels without a network. */
-import { SentinelInspection, sentinelReading, sentinelRules } from "@coterie/rebalancer/internal/sentinel"
 import { Effect, Schema } from "effect"
 
 import type { EngineRules } from "../../runtime/engines/EngineKind.ts"
+import { SentinelInspection, sentinelReading, sentinelRules } from "./driver/sentinel.ts"
 
 /** The rules, and the reading of a recording. */
 export const diagnosis: EngineRules = {

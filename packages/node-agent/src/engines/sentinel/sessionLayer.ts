@@ -1,11 +1,5 @@
 /** The session with servers and their Sentinels. It connects at its first use. */
 import type { EngineReading } from "@coterie/election"
-import {
-  type HandOverError,
-  makeSentinelDriver,
-  SentinelInspection,
-  sentinelReading
-} from "@coterie/rebalancer/internal/sentinel"
 import { Duration, Effect, Schema } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"
@@ -17,6 +11,7 @@ import type { EngineNodes, EngineProblem, EngineSession } from "../../runtime/en
 import { HandOverFailed } from "../../runtime/engines/HandOver.ts"
 import { problemOf, valkeyConnection } from "../valkey/connection.ts"
 import type { SentinelConfig } from "./config.ts"
+import { type HandOverError, makeSentinelDriver, SentinelInspection, sentinelReading } from "./driver/sentinel.ts"
 
 /** A server takes up to 2 s to show its Sentinels. */
 const inspectTimeout = Duration.seconds(5)

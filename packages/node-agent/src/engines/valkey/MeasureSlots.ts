@@ -1,9 +1,9 @@
 /** The part of `coterie check` that plans for the slots. The feature that balances them supplies it. */
 import type { Placement } from "@coterie/rebalancer"
-import type { ClusterSurvey, SlotMover, ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
 import type { Context, Duration, Effect } from "effect"
 
 import type { CheckSection, EngineProblem } from "../../runtime/engines/EngineSession.ts"
+import type { ClusterSurvey, SlotMover, ValkeyCluster } from "./driver/valkey.ts"
 
 /** The services that a plan needs. */
 export type ClusterServices = Context.Context<Placement | SlotMover | ValkeyCluster>

@@ -1,8 +1,8 @@
 /** What is known about a Valkey Cluster without a network. */
-import { clusterReading, clusterRules, Inspection } from "@coterie/rebalancer/engine/valkey"
 import { Effect, Schema } from "effect"
 
 import type { EngineRules } from "../../runtime/engines/EngineKind.ts"
+import { clusterReading, clusterRules, Inspection } from "./driver/valkey.ts"
 import { rearrange } from "./health/core/rearrange.ts"
 
 /** The rules, and the reading of a recording. */

@@ -1,10 +1,10 @@
 /** Hands a shard over with a plain `CLUSTER FAILOVER`, which loses no write. */
 import type { EngineReading } from "@coterie/election"
-import type { ValkeyFailover } from "@coterie/rebalancer/engine/valkey"
 import { Effect } from "effect"
 
 import type { EngineProblem } from "../../runtime/engines/EngineSession.ts"
 import { type HandOver, HandOverFailed } from "../../runtime/engines/HandOver.ts"
+import type { ValkeyFailover } from "./driver/valkey.ts"
 
 const kinds = { blocked: "notNow", denied: "refused", timedOut: "unknown", unknown: "unknown" } as const
 

@@ -1,13 +1,6 @@
 /** Takes servers out of a Valkey Cluster, one step at a time. */
 import type { EngineReading } from "@coterie/election"
 import { settled, whyMayNotLead } from "@coterie/election/rules"
-import {
-  checkServerRemoval,
-  type ClusterServer,
-  makeValkeyMembers,
-  nextServerStep,
-  type ValkeyMembers
-} from "@coterie/rebalancer/internal/valkeyMembers"
 import { Effect, Result, Schema } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"
@@ -25,6 +18,13 @@ import {
 } from "../../runtime/engines/MemberRemover.ts"
 import type { ValkeyConfig } from "./config.ts"
 import { valkeyConnection } from "./connection.ts"
+import {
+  checkServerRemoval,
+  type ClusterServer,
+  makeValkeyMembers,
+  nextServerStep,
+  type ValkeyMembers
+} from "./driver/members.ts"
 
 const unreadableRemedy = "coterie engine shows the servers"
 

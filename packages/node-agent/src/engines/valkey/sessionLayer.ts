@@ -2,6 +2,12 @@
  * The session with a Valkey Cluster. It connects at its first use: an agent reads the cluster through the feature
  * `slots`.
  */
+import { Context, Duration, Effect, Layer, Schema, Scope } from "effect"
+
+import type { OpenOptions } from "../../runtime/engines/EngineKind.ts"
+import { type EngineSession, usualInspectTimeout } from "../../runtime/engines/EngineSession.ts"
+import type { ValkeyConfig } from "./config.ts"
+import { problemOf, valkeyConnection } from "./connection.ts"
 import {
   clusterReading,
   inspectCluster,
@@ -10,13 +16,7 @@ import {
   ValkeyCluster,
   ValkeyFailover,
   ValkeySurvey
-} from "@coterie/rebalancer/engine/valkey"
-import { Context, Duration, Effect, Layer, Schema, Scope } from "effect"
-
-import type { OpenOptions } from "../../runtime/engines/EngineKind.ts"
-import { type EngineSession, usualInspectTimeout } from "../../runtime/engines/EngineSession.ts"
-import type { ValkeyConfig } from "./config.ts"
-import { problemOf, valkeyConnection } from "./connection.ts"
+} from "./driver/valkey.ts"
 import { handOverBy } from "./handOver.ts"
 import { clusterTable } from "./health/core/clusterTable.ts"
 import { rearrange } from "./health/core/rearrange.ts"

@@ -1,7 +1,7 @@
 /** The running connection to the Valkey Cluster beside this agent, with the plans and moves of its slots. */
-import type { ClusterUnreachable, Precheck, ValkeyCluster, ValkeyFailover } from "@coterie/rebalancer/engine/valkey"
 import { Context, type Effect } from "effect"
 
+import type { ClusterUnreachable, Precheck, ValkeyCluster, ValkeyFailover } from "../../engines/valkey/driver/valkey.ts"
 import type { Marks } from "../../engines/valkey/health/core/clusterTable.ts"
 import type { Shard } from "../../engines/valkey/health/core/topology.ts"
 import type { ServerWatch } from "../../engines/valkey/health/watchServers.ts"

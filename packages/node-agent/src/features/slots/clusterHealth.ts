@@ -3,9 +3,9 @@
  * pins.
  */
 import { applyRules } from "@coterie/election/rules"
-import { clusterReading } from "@coterie/rebalancer/engine/valkey"
 import { Duration, Effect } from "effect"
 
+import { clusterReading } from "../../engines/valkey/driver/valkey.ts"
 import { clusterTable, rowsOf, withMarks } from "../../engines/valkey/health/core/clusterTable.ts"
 import { rearrange } from "../../engines/valkey/health/core/rearrange.ts"
 import { reportSlotMetrics } from "../../engines/valkey/health/slotMetrics.ts"

@@ -1,11 +1,11 @@
 /** What `coterie engine` and `coterie rebalance` would say about a Valkey Cluster, for `coterie check`. It only reads. */
 import { fewOf, plural } from "@coterie/election/rules"
 import { makeSteadyPlanner, Placement, planShards } from "@coterie/rebalancer"
-import { type ClusterSurvey, SlotMover, ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
 import { Context, Duration, Effect } from "effect"
 
 import { noteLines } from "../../cli/print/describeProblems.ts"
 import type { Paint } from "../../cli/print/output.ts"
+import { type ClusterSurvey, SlotMover, ValkeyCluster } from "../../engines/valkey/driver/valkey.ts"
 import { clusterTable } from "../../engines/valkey/health/core/clusterTable.ts"
 import type { ClusterServices, Inspected } from "../../engines/valkey/MeasureSlots.ts"
 import { describeShards } from "../../engines/valkey/report/describeShards.ts"

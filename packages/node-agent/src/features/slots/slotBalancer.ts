@@ -1,10 +1,10 @@
 /** The slots of a Valkey Cluster, as the routes of `coterie rebalance` show them. */
 import type { Membership } from "@coterie/membership"
 import { explainNode, explainShard } from "@coterie/rebalancer"
-import { AllowsNoReplica } from "@coterie/rebalancer/engine/valkey"
 import { Effect, Ref } from "effect"
 
 import { NotThere } from "../../api/problems.ts"
+import { AllowsNoReplica } from "../../engines/valkey/driver/valkey.ts"
 import { Overrides } from "../drain/Overrides.ts"
 import { Workloads } from "../drain/Workloads.ts"
 import { Groups } from "../groups/Groups.ts"

@@ -2,9 +2,9 @@
  * Changes to the recording of a healthy Valkey Cluster. The primaries are `a`, `b` and `c` in the order of their slots,
  * with the replicas `a2`, `b2` and `c2`.
  */
-import type { Inspection } from "@coterie/rebalancer/engine/valkey"
 import type { Types } from "effect"
 
+import type { Inspection } from "../../../src/engines/valkey/driver/valkey.ts"
 import type { Edit } from "../Suite.ts"
 
 export type Answers = Types.DeepMutable<Inspection>

@@ -1,18 +1,18 @@
 /** Publishes which server this agent belongs to, and queries all servers on demand. */
 import type { Membership } from "@coterie/membership"
 import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
+import { Context, Duration, Effect, Schedule, type Scope } from "effect"
+
+import { serverLabel } from "../../../runtime/cluster/core/labels.ts"
+import { setLabel } from "../../../runtime/cluster/memberLabels.ts"
+import { type Client, clientFor } from "../driver/core/valkeyCommands.ts"
 import {
   type ClusterUnreachable,
   inspectCluster,
   type Inspection,
   ValkeyServers,
   ValkeySurvey
-} from "@coterie/rebalancer/engine/valkey"
-import { type Client, clientFor } from "@coterie/rebalancer/internal/core/valkeyCommands"
-import { Context, Duration, Effect, Schedule, type Scope } from "effect"
-
-import { serverLabel } from "../../../runtime/cluster/core/labels.ts"
-import { setLabel } from "../../../runtime/cluster/memberLabels.ts"
+} from "../driver/valkey.ts"
 
 /** What the servers say about themselves. */
 export interface ServerWatch {

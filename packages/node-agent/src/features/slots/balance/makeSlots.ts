@@ -1,6 +1,11 @@
 /** Builds `Slots`: connects to the cluster, and starts the loop of the agents' leader. */
 import { Membership } from "@coterie/membership"
 import { ElectionGate, Placement, reportPendingMoves } from "@coterie/rebalancer"
+import { Context, Effect, Layer, Option, Stream, SubscriptionRef } from "effect"
+
+import { AgentFailed } from "../../../AgentFailed.ts"
+import { BalanceRefused } from "../../../api/problems.ts"
+import { type ValkeyEngine, valkeyEngine } from "../../../engines/valkey/config.ts"
 import {
   AllowsNoReplica,
   layerValkey,
@@ -8,12 +13,7 @@ import {
   ValkeyCluster,
   ValkeyFailover,
   ValkeyServers
-} from "@coterie/rebalancer/engine/valkey"
-import { Context, Effect, Layer, Option, Stream, SubscriptionRef } from "effect"
-
-import { AgentFailed } from "../../../AgentFailed.ts"
-import { BalanceRefused } from "../../../api/problems.ts"
-import { type ValkeyEngine, valkeyEngine } from "../../../engines/valkey/config.ts"
+} from "../../../engines/valkey/driver/valkey.ts"
 import { watchServers } from "../../../engines/valkey/health/watchServers.ts"
 import { EventLog } from "../../../runtime/events/EventLog.ts"
 import { onReload } from "../../../runtime/reload/Reloader.ts"

@@ -1,7 +1,7 @@
 /** Slots that moved, or could not, as events of the agent. */
-import type { ValkeyCluster, ValkeyEvent } from "@coterie/rebalancer/engine/valkey"
 import { Effect, Stream } from "effect"
 
+import type { ValkeyCluster, ValkeyEvent } from "../../../engines/valkey/driver/valkey.ts"
 import type { Happening } from "../../../runtime/events/AgentEvent.ts"
 import type { EventLog } from "../../../runtime/events/EventLog.ts"
 import { shortenSlots } from "../../rebalancer/core/shortenSlots.ts"

@@ -1,9 +1,9 @@
 /** The cluster's placement together with what operators ordered, and the check that a plan made from it is still wanted. */
 import { Membership } from "@coterie/membership"
 import { type ClusterSnapshot, type Placement, PlacementUnavailable, type PlannedMove } from "@coterie/rebalancer"
-import type { ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
 import { Effect } from "effect"
 
+import type { ValkeyCluster } from "../../../engines/valkey/driver/valkey.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import { Turns } from "../../drain/Turns.ts"
 import { type Assumptions, stillWanted, withOrders } from "../core/assumptions.ts"

@@ -1,9 +1,9 @@
 /** What clients will notice of a plan, and how far its figures can be trusted. */
 import { fewOf, plural } from "@coterie/election/rules"
 import type { DecidedPlan } from "@coterie/rebalancer"
-import type { ValkeyCluster, ValkeyServers } from "@coterie/rebalancer/engine/valkey"
 import { Effect } from "effect"
 
+import type { ValkeyCluster, ValkeyServers } from "../../../engines/valkey/driver/valkey.ts"
 import { idleNotes } from "../core/idleNotes.ts"
 import { keySlot } from "../core/keySlot.ts"
 

@@ -1,7 +1,7 @@
 /** A plan for the slots in the shape of the API. */
 import { type ClusterSnapshot, type ExplainedPlan, sayHotNode } from "@coterie/rebalancer"
-import { formatSlots, howToMakeRoom } from "@coterie/rebalancer/engine/valkey"
 
+import { formatSlots, howToMakeRoom } from "../../../engines/valkey/driver/valkey.ts"
 import { loadsOf, movesByWay } from "../../rebalancer/core/planMoves.ts"
 import type { BalanceReport } from "../../rebalancer/responses.ts"
 import { explainFullPrimaries } from "../core/fullPrimaries.ts"

@@ -1,6 +1,7 @@
 /** Nodes of a Valkey Cluster are shards with ids of 40 letters; people know them by the addresses of their primaries. */
 import type { ClusterSnapshot, ExplainedPlan } from "@coterie/rebalancer"
-import type { ValkeyShard } from "@coterie/rebalancer/engine/valkey"
+
+import type { ValkeyShard } from "../../../engines/valkey/driver/valkey.ts"
 
 /** The names of shards, both ways. */
 export interface PrimaryNames {

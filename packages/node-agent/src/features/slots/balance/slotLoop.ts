@@ -7,9 +7,9 @@ import {
   type PlannedMove,
   type SweepAction
 } from "@coterie/rebalancer"
-import type { SlotMover } from "@coterie/rebalancer/engine/valkey"
 import { Cause, Context, type Duration, Effect, Exit, Semaphore, type SubscriptionRef } from "effect"
 
+import type { SlotMover } from "../../../engines/valkey/driver/valkey.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import { balanceLoop, sweepRefusal } from "../../rebalancer/balance/balanceLoop.ts"

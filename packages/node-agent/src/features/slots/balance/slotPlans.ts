@@ -8,9 +8,9 @@ import {
   reportPlan,
   reportPlanning
 } from "@coterie/rebalancer"
-import { AllowsNoReplica, type ValkeyCluster, type ValkeyServers } from "@coterie/rebalancer/engine/valkey"
 import { Effect } from "effect"
 
+import { AllowsNoReplica, type ValkeyCluster, type ValkeyServers } from "../../../engines/valkey/driver/valkey.ts"
 import { makeExplainingPlanner, planIf } from "../../rebalancer/balance/explainingPlanner.ts"
 import { plannedMoves, wavesOf } from "../../rebalancer/core/planMoves.ts"
 import type { Assumptions } from "../core/assumptions.ts"

@@ -4,9 +4,9 @@
  */
 import { PeerCall } from "@coterie/membership"
 import type { ClusterSnapshot, Plan } from "@coterie/rebalancer"
-import { howToMakeRoom, type MoveProblem, type SlotMover } from "@coterie/rebalancer/engine/valkey"
 import { Effect, PubSub, Schedule, Schema, Stream, SubscriptionRef } from "effect"
 
+import { howToMakeRoom, type MoveProblem, type SlotMover } from "../../../engines/valkey/driver/valkey.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
 import { shareFromLeader } from "../../../runtime/election/shareFromLeader.ts"
 import { Overrides } from "../../drain/Overrides.ts"

@@ -4,9 +4,9 @@
  */
 import { Membership, PeerCall } from "@coterie/membership"
 import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
-import type { SlotMover, ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
 import { Effect, Schedule, Schema } from "effect"
 
+import type { SlotMover, ValkeyCluster } from "../../../engines/valkey/driver/valkey.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
 import { shareFromLeader } from "../../../runtime/election/shareFromLeader.ts"
 import { Overrides } from "../../drain/Overrides.ts"

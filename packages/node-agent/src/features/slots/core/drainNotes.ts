@@ -1,8 +1,8 @@
 /** What a drain leads to in a Valkey Cluster, in sentences for the operator. */
 import { listed } from "@coterie/election/rules"
 import type { Decided } from "@coterie/rebalancer/internal/core/decided"
-import { type Client, makePrimary } from "@coterie/rebalancer/internal/core/valkeyCommands"
 
+import { type Client, makePrimary } from "../../../engines/valkey/driver/core/valkeyCommands.ts"
 import { primaryIn, type Server, type Shard, type Topology } from "../../../engines/valkey/health/core/topology.ts"
 import { serversNamed } from "./serverNames.ts"
 import { drainingShards, type Drains, shardsDrainedBy } from "./shardDrains.ts"

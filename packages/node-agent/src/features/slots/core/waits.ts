@@ -1,6 +1,5 @@
 /** Primaries that get no slots, and why. */
-import type { Readiness } from "@coterie/rebalancer/engine/valkey"
-
+import type { Readiness } from "../../../engines/valkey/driver/valkey.ts"
 import type { Shard } from "../../../engines/valkey/health/core/topology.ts"
 
 /**

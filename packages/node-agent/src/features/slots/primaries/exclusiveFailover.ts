@@ -1,8 +1,8 @@
 /** Keeps a failover from running while any agent moves slots or another primary. */
 import { Membership, PeerCall } from "@coterie/membership"
-import type { ValkeyFailover } from "@coterie/rebalancer/engine/valkey"
 import { Effect, Schema } from "effect"
 
+import type { ValkeyFailover } from "../../../engines/valkey/driver/valkey.ts"
 import { PeerNetwork } from "../../../runtime/cluster/PeerNetwork.ts"
 import { NotPromoted } from "../../../runtime/engines/EnginePrimaries.ts"
 import { gather, livingAgents } from "../../../runtime/peers/gather.ts"

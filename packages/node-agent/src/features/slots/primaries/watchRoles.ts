@@ -1,10 +1,10 @@
 /** Follows the roles of a Cluster's servers, and reports every failover. */
 import { Membership, monotonicMillis } from "@coterie/membership"
 import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
-import { clusterReading, type Inspection, readFacts } from "@coterie/rebalancer/engine/valkey"
 import { Duration, Effect, Schedule, Semaphore } from "effect"
 
 import { EngineUnavailable } from "../../../api/problems.ts"
+import { clusterReading, type Inspection, readFacts } from "../../../engines/valkey/driver/valkey.ts"
 import { clusterTable, withMarks } from "../../../engines/valkey/health/core/clusterTable.ts"
 import { serversIn } from "../../../engines/valkey/health/core/topology.ts"
 import { withAgents } from "../../../runtime/engines/core/agentsBeside.ts"

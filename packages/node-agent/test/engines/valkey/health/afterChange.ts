@@ -1,6 +1,5 @@
 /** What the diagnosis says about a recorded cluster that a test has changed. */
-import { clusterReading } from "@coterie/rebalancer/engine/valkey"
-
+import { clusterReading } from "../../../../src/engines/valkey/driver/valkey.ts"
 import { diagnose } from "../../../../src/runtime/engines/core/diagnose.ts"
 import { sentenceOf } from "../../../../src/runtime/status/core/sentencesOf.ts"
 import { type Recorded, recorded } from "./recorded.ts"

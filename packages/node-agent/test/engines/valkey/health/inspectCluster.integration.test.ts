@@ -9,7 +9,6 @@ import { delimiter, dirname, join } from "node:path"
 import { promisify } from "node:util"
 
 import type { Finding } from "@coterie/election"
-import { clusterReading, inspectCluster, layerValkey, ValkeySurvey } from "@coterie/rebalancer/engine/valkey"
 import {
   type EngineNode,
   locateCompanion,
@@ -21,6 +20,12 @@ import {
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Duration, Effect, Layer, Redacted } from "effect"
 
+import {
+  clusterReading,
+  inspectCluster,
+  layerValkey,
+  ValkeySurvey
+} from "../../../../src/engines/valkey/driver/valkey.ts"
 import { rearrange } from "../../../../src/engines/valkey/health/core/rearrange.ts"
 import { diagnose } from "../../../../src/runtime/engines/core/diagnose.ts"
 import { okToStop } from "../../../../src/runtime/engines/core/okToStop.ts"

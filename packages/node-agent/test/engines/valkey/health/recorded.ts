@@ -5,8 +5,14 @@
  */
 import { readFileSync } from "node:fs"
 
-import type { ClusterNode, ClusterSurvey, ServerAnswer, SurveyedServer } from "@coterie/rebalancer/engine/valkey"
 import type { Types } from "effect"
+
+import type {
+  ClusterNode,
+  ClusterSurvey,
+  ServerAnswer,
+  SurveyedServer
+} from "../../../../src/engines/valkey/driver/valkey.ts"
 
 type Recording = Types.DeepMutable<ClusterSurvey>
 

@@ -1,9 +1,9 @@
 import { makeSnapshot } from "@coterie/rebalancer"
-import type { ValkeyCluster } from "@coterie/rebalancer/engine/valkey"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { TestClock } from "effect/testing"
 
+import type { ValkeyCluster } from "../../../../src/engines/valkey/driver/valkey.ts"
 import { makeSlotPlans } from "../../../../src/features/slots/balance/slotPlans.ts"
 
 /** Plans for two primaries of which one has all slots; each reading finds another load, so each plan has another id. */

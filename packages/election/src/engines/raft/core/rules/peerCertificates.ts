@@ -135,7 +135,7 @@ const authority: PeerRule = (engine) =>
     }
   })
 
-/** All five rules, for the engine with this prefix. */
+/** The five rules about peer certificates, for the engine with this prefix. */
 export const peerCertificateRules = (
   engine: string,
   explains: ReadonlyArray<string> = []

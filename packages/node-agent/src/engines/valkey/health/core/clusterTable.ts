@@ -1,6 +1,5 @@
 /** A Valkey Cluster with all that is known about each server, as `coterie engine` shows it. */
-import type { ClusterSurvey, Inspection, ServerInfo } from "@coterie/rebalancer/engine/valkey"
-
+import type { ClusterSurvey, Inspection, ServerInfo } from "../../driver/valkey.ts"
 import { primaryIn, type Server, type Shard } from "./topology.ts"
 
 /** What only an agent knows about a server. */

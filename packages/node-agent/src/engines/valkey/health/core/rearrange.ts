@@ -5,10 +5,10 @@
  */
 import type { EngineMember, EngineReading } from "@coterie/election"
 import { quorumSize } from "@coterie/election/rules"
-import { type Client, clientFor, clusterCommand, serverCommand } from "@coterie/rebalancer/internal/core/valkeyCommands"
 
 import type { Rearrange } from "../../../../runtime/engines/core/sharedFacts.ts"
 import { type FailureDomain, placeOf } from "../../../../runtime/engines/core/survival.ts"
+import { type Client, clientFor, clusterCommand, serverCommand } from "../../driver/core/valkeyCommands.ts"
 
 /** For each shard, the servers that may lead it, with its primary first. */
 export type Layout = ReadonlyArray<ReadonlyArray<EngineMember>>

@@ -1,8 +1,8 @@
 /** Who leads each shard, and which replicas could take over now without making clients wait. */
 import type { EngineMember, EngineReading, ReplicaGroup } from "@coterie/election"
 import { whyMayNotLead } from "@coterie/election/rules"
-import type { ClusterFacts } from "@coterie/rebalancer/engine/valkey"
 
+import type { ClusterFacts } from "../../../../engines/valkey/driver/valkey.ts"
 import { factsBlocking } from "../../../../runtime/engines/core/unreadFacts.ts"
 
 type Shard = ClusterFacts["shards"][number]

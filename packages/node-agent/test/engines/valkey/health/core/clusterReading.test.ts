@@ -1,8 +1,8 @@
-import { clusterReading, inspectCluster } from "@coterie/rebalancer/engine/valkey"
 import { Duration, Effect, Fiber } from "effect"
 import { TestClock } from "effect/testing"
 import { assert, describe, it } from "vitest"
 
+import { clusterReading, inspectCluster } from "../../../../../src/engines/valkey/driver/valkey.ts"
 import { diagnose } from "../../../../../src/runtime/engines/core/diagnose.ts"
 import { okToStop } from "../../../../../src/runtime/engines/core/okToStop.ts"
 import { type Change, findingsAfter, forgetsA2, readingAfter } from "../afterChange.ts"

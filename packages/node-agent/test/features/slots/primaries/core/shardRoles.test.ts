@@ -1,6 +1,6 @@
-import { clusterReading, readFacts } from "@coterie/rebalancer/engine/valkey"
 import { assert, describe, it } from "vitest"
 
+import { clusterReading, readFacts } from "../../../../../src/engines/valkey/driver/valkey.ts"
 import { findFailovers } from "../../../../../src/features/slots/primaries/core/findFailovers.ts"
 import { findShard, shardRoles } from "../../../../../src/features/slots/primaries/core/shardRoles.ts"
 import { type Recorded, recorded } from "../../../../engines/valkey/health/recorded.ts"

@@ -1,0 +1,30 @@
+/** All rules of NATS. */
+import type { Rule } from "@coterie/election/rules"
+
+import type { NatsFacts } from "../facts.ts"
+import { apiRules } from "./api.ts"
+import { certificateRules } from "./certificates.ts"
+import { consumerRules } from "./consumers.ts"
+import { copyRules } from "./copies.ts"
+import { unhealthy } from "./health.ts"
+import { limitRules } from "./limits.ts"
+import { linkRules } from "./links.ts"
+import { membershipRules } from "./membership.ts"
+import { settingRules } from "./settings.ts"
+import { spaceRules } from "./space.ts"
+import { streamRules } from "./streams.ts"
+
+/** Findings of one level are shown in this order. */
+export const natsRules: ReadonlyArray<Rule<NatsFacts>> = [
+  ...certificateRules,
+  ...linkRules,
+  ...apiRules,
+  ...membershipRules,
+  unhealthy,
+  ...spaceRules,
+  ...limitRules,
+  ...streamRules,
+  ...copyRules,
+  ...consumerRules,
+  ...settingRules
+]

@@ -1,0 +1,152 @@
+/** What the ports of a cluster share: connections, the way to see the whole cluster, and its events. */
+import { checkOptions } from "@coterie/membership/internal/options"
+import type { PlannedMove } from "@coterie/rebalancer/internal/MigrationDispatcher"
+import { Effect, PubSub, type Scope, Stream } from "effect"
+
+import { type ClusterView, findObstacle, findOldServer } from "./core/clusterView.ts"
+import { handCommands } from "./core/handCommands.ts"
+import type { LargeKeys } from "./core/largeKeys.ts"
+import type { Readiness } from "./core/readiness.ts"
+import { explainCommandFailure } from "./core/refusals.ts"
+import type { Shard } from "./core/replies.ts"
+import { findRisk, readSettings, settingNames } from "./core/settings.ts"
+import type { Reading } from "./core/slotLoads.ts"
+import { countSlots } from "./core/slots.ts"
+import { makeReadiness } from "./makeReadiness.ts"
+import { countMigration } from "./migrationMetrics.ts"
+import { askNodes, observe, primaryOf } from "./observe.ts"
+import { type ClusterUnreachable, findShards, hasSlots, type Listed } from "./readCluster.ts"
+import { makeSlotReader } from "./readCounters.ts"
+import { makeSend, type Send, type ValkeyClientMissing, type ValkeyCommandFailed } from "./ValkeyClient.ts"
+import type { ValkeyCluster } from "./ValkeyCluster.ts"
+import type { ValkeyEvent } from "./ValkeyEvent.ts"
+import { ValkeyOptions } from "./ValkeyOptions.ts"
+
+/** A cluster as its ports use it. */
+export interface Cluster {
+  /** The options in force: `reconfigure` replaces them. */
+  readonly options: () => ValkeyOptions
+  readonly send: Send
+  readonly shards: Effect.Effect<ReadonlyArray<Shard>, ClusterUnreachable>
+  /** Asks every primary what it sees. */
+  readonly observe: Effect.Effect<ClusterView, ClusterUnreachable>
+  /** Why slots cannot be moved now, in one sentence with what to do; undefined when they can. */
+  readonly obstacleIn: (view: ClusterView) => Effect.Effect<string | undefined>
+  /** Why slots must not be moved until somebody changes the servers; undefined when they may. */
+  readonly refusal: (view: ClusterView) => Effect.Effect<string | undefined>
+  /** Which primaries cannot take slots. */
+  readonly readiness: (view: ClusterView) => Effect.Effect<Readiness, ValkeyCommandFailed>
+  /** Reads the counters of all slots, and estimates their memory. */
+  readonly readCounters: (view: ClusterView) => Effect.Effect<Reading, ValkeyCommandFailed>
+  /** Corrects the estimates of slots that turned out to take this many times the memory. */
+  readonly correctMemory: (slots: ReadonlyArray<number>, ratio: number) => void
+  /** Remembers slots that brought far more than their estimate, for as long as they hold it. */
+  readonly noteLargeKeys: (keys: LargeKeys) => void
+  /** All of those slots, ascending. */
+  readonly slotsWithLargeKeys: () => ReadonlyArray<number>
+  readonly publish: (event: ValkeyEvent) => Effect.Effect<void>
+  readonly service: ValkeyCluster["Service"]
+}
+
+/** Events kept for a slow reader. */
+const eventsMax = 1000
+
+/** Nodes that are asked what the cluster is, besides those in the options: also when those are gone it is found. */
+const nodesMax = 16
+
+/** Opens connections when they are needed; they close with the scope. */
+export const makeCluster: (options: ValkeyOptions) => Effect.Effect<Cluster, ValkeyClientMissing, Scope.Scope> =
+  Effect.fnUntraced(function* (first) {
+    let options = first
+    const send = yield* makeSend(() => options)
+    const published = yield* PubSub.sliding<ValkeyEvent>(eventsMax)
+    const asking = {
+      send,
+      get isTls() {
+        return options.tls !== undefined
+      }
+    }
+    const { noteServers, readiness } = makeReadiness(send)
+    let found: ReadonlyArray<Listed> = []
+    const shards = Effect.suspend(() => findShards(asking, options.nodes, found)).pipe(
+      Effect.tap((all) =>
+        Effect.sync(() => {
+          const online = all.flatMap(({ nodes }) => nodes.filter(({ isOnline }) => isOnline))
+          if (hasSlots(all)) found = online.slice(0, nodesMax)
+        })
+      ),
+      Effect.tap(noteServers)
+    )
+    const look = Effect.flatMap(shards, (all) => observe(asking, all))
+
+    const { keysOnly, nodeLoadsOnly, ...reader } = makeSlotReader(send)
+
+    const refusal = (view: ClusterView) => Effect.map(findRiskIn(send, view), (risk) => risk ?? findOldServer(view))
+
+    const obstacleIn = (view: ClusterView) => Effect.map(refusal(view), (reason) => reason ?? findObstacle(view))
+
+    return {
+      options: () => options,
+      send,
+      shards,
+      observe: look,
+      obstacleIn,
+      refusal,
+      readiness,
+      ...reader,
+      publish: (event) => Effect.andThen(PubSub.publish(published, event), countMigration(event)),
+      service: {
+        shards: Effect.map(shards, (all) => all.map(describeShard)),
+        obstacle: look.pipe(
+          Effect.flatMap(obstacleIn),
+          Effect.catch(({ message }) => Effect.succeed(message))
+        ),
+        commands: (moves) => Effect.flatMap(look, (view) => commandsFor({ send, options }, view, moves)),
+        keysOnly,
+        nodeLoadsOnly,
+        events: Stream.fromPubSub(published),
+        reconfigure: (next) =>
+          Effect.map(checkOptions("engine/valkey", ValkeyOptions, next), (checked) => void (options = checked))
+      }
+    }
+  })
+
+const commandsFor = (
+  { options, send }: { readonly options: ValkeyOptions; readonly send: Send },
+  view: ClusterView,
+  moves: ReadonlyArray<PlannedMove>
+) =>
+  Effect.map(findRiskIn(send, view), (risk) =>
+    handCommands(
+      view.primaries,
+      moves.map(({ shard, source, target }) => ({ slot: shard, from: source, to: target })),
+      { risk, needsLogin: options.password !== undefined }
+    )
+  )
+
+/** Why a migration could lose writes, naming the server; undefined when it cannot, and where slots move key by key. */
+const findRiskIn = (send: Send, view: ClusterView): Effect.Effect<string | undefined> => {
+  if (findOldServer(view) !== undefined) return Effect.undefined
+  return askNodes(view.primaries[0]?.shards ?? [], (address) =>
+    Effect.map(send(address, "CONFIG GET", ...settingNames), (reply) => {
+      const risk = findRisk(readSettings(reply))
+      return risk === undefined ? [] : [`${address}: ${risk}`]
+    })
+  ).pipe(
+    // Sorted, so that the same server is named each time.
+    Effect.map((risks) => risks.flat().toSorted()[0]),
+    Effect.catch((error) => Effect.succeed(explainCommandFailure(error)))
+  )
+}
+
+const describeShard = (shard: Shard) => {
+  const primary = primaryOf(shard)
+  return {
+    id: shard.id,
+    primary: primary?.address,
+    replicas: shard.nodes.filter((node) => node !== primary).map(({ address }) => address),
+    slots: countSlots(shard.slots),
+    ranges: shard.slots,
+    servers: shard.nodes
+  }
+}
