@@ -7,8 +7,8 @@
  */
 import type { NodeId } from "@coterie/membership"
 
+import type { Label } from "../core/label.ts"
 import type { ShardCallFailed } from "../model/ShardCallFailed.ts"
-import type { Label } from "./CallOrigin.ts"
 import type { Channel } from "./Channel.ts"
 import type { CallerSpan } from "./spans.ts"
 import type { Encoded } from "./values.ts"

@@ -1,8 +1,8 @@
 /** The label and the span of a call as JSON. Frames and messages both carry them after their older parts. */
 import type { Schema } from "effect"
 
+import { type Label, labelLengthMax } from "../core/label.ts"
 import type { Attempt } from "./Attempt.ts"
-import { type Label, labelLengthMax } from "./CallOrigin.ts"
 
 type CallContext = Pick<Attempt, "label" | "span">
 

@@ -310,7 +310,7 @@ const admitWaiting = (state: State, kind: Kind): void => {
   }
 }
 
-/** `runningHandlers.ts` explains which calls a leaving shard takes. The lease is still checked before each handler. */
+/** `core/reasonToTake.ts` explains which calls a leaving shard takes. The lease is still checked before each handler. */
 const takes = ({ group, handlers, isClosed, isSealed, offers }: State, { channel, label }: Attempt): boolean => {
   if (!isClosed.isOpen()) return true
   if (isSealed || label === undefined || channel !== undefined || offers.call === undefined) return false

@@ -1,30 +1,6 @@
 /**
- * The handlers that run at a shard, and the calls that it still takes for their sake when it is leaving.
- *
- * A leaving shard waits for its handlers, and new calls wait for its next owner. Suppose that user ann joins a room,
- * and the room notifies ann. If ann's shard begins to leave in between, the notification waits for the next owner, who
- * waits for the join, which waits for the notification. But a shard that took every call would never become idle.
- *
- * So while handlers still run, a leaving shard takes a call from a shard, in any process, in four cases:
- *
- * 1. A handler from before its leaving is still running. It may depend on a worker, a finalizer or a starting shard, whose
- *    calls have no label.
- * 2. The call's label comes no later than that of a running handler. So the earliest work in the cluster can always go on,
- *    and the shard still becomes idle, because it takes nothing later than what it has.
- * 3. A handler may have waited too long for a call of this shard. That ends the deadlock in which earlier work waits in a
- *    key's queue behind later work. Async handlers have no labels, so they rely on it more often.
- * 4. A call of this shard has waited 250 ms, and the new call is nested deeper than a running handler. With busy keys,
- *    case 3 alone would let in a backlog of new work each time, and that work would deadlock again. But whoever holds
- *    the key that a handler waits for usually calls deeper than that handler, so the shard can empty level by level. A
- *    handler taken this way does not count for case 2, which would let the backlog in. And this case applies only below
- *    the deepest handler that has run for 1 s, because slow handlers on several levels would add up.
- *
- * Cases 1 and 3 also take calls that no handler needs, and each of those must end before the shard can move. In the
- * first second that costs little, so case 3 applies after 250 ms: a longer stall can flood the queues of busy keys.
- * Later, case 3 takes 2 s, and both cases apply only if the shard is stuck: the same call has been its oldest for 1 s.
- * Otherwise a steady load of slow handlers would keep the shard until `handOver` cuts them.
- *
- * Labels only order calls. Clocks that differ can lengthen a move, up to `handOver`, but never give a shard two owners.
+ * The handlers that run at a shard, and the calls that it waits for. From those, `core/reasonToTake.ts` decides which
+ * calls the shard still takes when it is leaving.
  *
  * In the last process no next owner comes, so there an idle shard must take calls too. All shards that stop together
  * take the calls of handlers, until no handler runs at any of them.
@@ -32,19 +8,9 @@
 import { monotonicMillisOf } from "@coterie/membership"
 import { type Clock, Effect, Latch } from "effect"
 
-import {
-  type CallOrigin,
-  comesAfter,
-  emptyLabel,
-  type Label,
-  labelLengthMax,
-  type OwnCall
-} from "../calls/CallOrigin.ts"
-
-const earlyMillis = 1000
-const deadlockMillis = { early: 250, later: 2000 }
-const stuckMillis = 1000
-const slowMillis = 1000
+import type { CallOrigin, OwnCall } from "../calls/CallOrigin.ts"
+import { comesAfter, emptyLabel, type Label, labelLengthMax } from "../core/label.ts"
+import { type ReasonToTake, reasonToTake } from "./core/reasonToTake.ts"
 
 /** The handlers of all shards of one name in this process. */
 export class HandlerTotal {
@@ -127,7 +93,7 @@ export class RunningHandlers implements CallOrigin {
     if (this.#total.running++ === 0) this.#total.isIdle.closeUnsafe()
     if (this.closedAtMillis === undefined) return handler
     handler.isLate = true
-    handler.isTakenForDepth = label !== undefined && !this.#isEarlier(label) && this.#isDeeper(label)
+    handler.isTakenForDepth = label !== undefined && this.#reasonToTake(label) === "deeper"
     this.#late++
     this.#total.late++
     this.#await(handler)
@@ -168,39 +134,20 @@ export class RunningHandlers implements CallOrigin {
   /** Whether the leaving shard takes a call from a shard. `group` is set in the last process. */
   mayDependOn(label: Label, group: StopGroup | undefined): boolean {
     if (group !== undefined && (label.length > 0 || group().some(({ late, running }) => running > late))) return true
-    if (this.#isEarlier(label) || this.#isDeeper(label)) return true
-
-    const nowMillis = monotonicMillisOf(this.clock)
-    const isEarly = nowMillis < (this.closedAtMillis ?? 0) + earlyMillis
-    const calledMillis = this.#calledMillis()
-    if (!isEarly && nowMillis - Math.max(calledMillis, this.#progressMillis) < stuckMillis) return false
-    if (this.#running > this.#late) return true
-    const takenMillis = Math.min(...this.#takenMillis())
-    return nowMillis - Math.max(takenMillis, calledMillis) >= deadlockMillis[isEarly ? "early" : "later"]
+    return this.#reasonToTake(label) !== undefined
   }
 
-  #isEarlier(label: Label): boolean {
-    const latest = this.#findLatest()
-    return latest !== undefined && !comesAfter(label, latest.label())
-  }
-
-  #isDeeper({ length: depth }: Label): boolean {
-    const nowMillis = monotonicMillisOf(this.clock)
-    if (nowMillis - this.#calledMillis() < deadlockMillis.early) return false
-    const takenMillis = this.#takenMillis()
-    const isSlow = (sinceMillis: number) => nowMillis - sinceMillis >= slowMillis
-    return takenMillis.slice(0, depth).some(Number.isFinite) && !takenMillis.slice(depth).some(isSlow)
-  }
-
-  /** When the shard's oldest call began. It need not be a handler's: that may wait for a worker, or call as `run` does. */
-  #calledMillis(): number {
-    const [oldest] = this.#ownCalls ?? []
-    return oldest?.sinceMillis ?? Infinity
-  }
-
-  /** For each depth, since when the leaving shard has waited for its oldest handler. */
-  #takenMillis(): Array<number> {
-    return (this.#awaited ?? []).map(([oldest]) => oldest?.[1] ?? Infinity)
+  #reasonToTake(label: Label): ReasonToTake | undefined {
+    const [oldestCall] = this.#ownCalls ?? []
+    const shard = {
+      closedAtMillis: this.closedAtMillis ?? 0,
+      hasOldHandler: this.#running > this.#late,
+      latest: this.#findLatest()?.label(),
+      takenMillis: (this.#awaited ?? []).map(([oldest]) => oldest?.[1] ?? Infinity),
+      calledMillis: oldestCall?.sinceMillis ?? Infinity,
+      progressMillis: this.#progressMillis
+    }
+    return reasonToTake(shard, label, monotonicMillisOf(this.clock))
   }
 
   #await(handler: RunningHandler): void {
