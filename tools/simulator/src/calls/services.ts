@@ -1,4 +1,6 @@
 /** A service whose handlers make the calls of a tree, written with each API of shards. */
+import { AsyncLocalStorage } from "node:async_hooks"
+
 import type { Election } from "@coterie/election"
 import type { Membership, PeerCalls } from "@coterie/membership"
 import { type ShardCallFailed, ShardKind } from "@coterie/rebalancer"
@@ -120,6 +122,11 @@ const withEntities: NodeLayer = (options) => {
 
 const keyOf = ({ key, kind }: CallTree) => `${kind}-${key}`
 
+/** Runs a function as the handler or the `run` that started the fiber. An async function needs no such help. */
+const AsStarter = Context.Reference("@coterie/tools-simulator/calls/services/AsStarter", {
+  defaultValue: () => AsyncLocalStorage.snapshot()
+})
+
 /**
  * The code of `runShards`, on the test cluster's membership and election. `run`'s own `call` reaches only shards of its
  * own name, so one name holds the keys of all kinds, and no finalizer calls.
@@ -127,12 +134,18 @@ const keyOf = ({ key, kind }: CallTree) => `${kind}-${key}`
 const withPromises: NodeLayer = (options) => {
   const scenario = { ...options.scenario, hasFinalizers: false }
   const shards = Effect.map(Effect.context(), (context) => {
-    const runPromise = Effect.runPromiseWith(context)
+    const runPromise = <A, E>(effect: Effect.Effect<A, E>, options: Effect.RunOptions) =>
+      Effect.runPromiseWith(Context.add(context, AsStarter, AsyncLocalStorage.snapshot()))(effect, options)
     const code = asyncAdapter<CallTree, null, never, never, never, never, CallTree, Error>(
       {
         run: async (shard, { answer, call, signal }) => {
           const callOwn: Call = (tree) =>
-            Effect.tryPromise({ try: (signal) => call(keyOf(tree), tree, { signal }), catch: asFailure })
+            AsStarter.use((asStarter) =>
+              Effect.tryPromise({
+                try: (signal) => asStarter(() => call(keyOf(tree), tree, { signal })),
+                catch: asFailure
+              })
+            )
           const serve = Effect.map(startShard({ ...options, scenario }, callOwn, { kind: 0, shard }), (handle) =>
             answer(({ question, signal }) => runPromise(handle(question), { signal }), {
               oneAtATime: scenario.hasContendedKeys

@@ -14,3 +14,7 @@ it.each([
   assert.isUndefined(replay(report))
   assert.isAbove(report.trees, 0)
 })
+
+it("async handlers with busy keys fail no call in a move", { timeout: 900_000 }, async () => {
+  assert.isUndefined(replay(await callsReport({ api: "runShards", skewMillis: 0, runs: 1, firstSeed: 16 })))
+})

@@ -18,6 +18,11 @@ export interface CallOrigin {
   readonly beginCall: () => OwnCall
 }
 
+/** One handler. */
+export interface HandlerOrigin extends CallOrigin {
+  readonly hasEnded: boolean
+}
+
 /** Undefined outside of shards. */
 export const CallOrigin = Context.Reference<CallOrigin | undefined>("@coterie/rebalancer/calls/CallOrigin", {
   defaultValue: () => undefined

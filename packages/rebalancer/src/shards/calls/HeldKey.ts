@@ -1,6 +1,4 @@
 /** Which key the running handler holds. A call to that key would wait for the handler that makes it, so it is refused. */
-import { AsyncLocalStorage } from "node:async_hooks"
-
 import { Context } from "effect"
 
 /** A key whose calls run one at a time. */
@@ -12,10 +10,7 @@ export interface HeldKey {
   readonly isHeld: boolean
 }
 
-/** For async functions. */
-export const heldKeys = new AsyncLocalStorage<HeldKey>()
-
-/** For effects, whose fibers do not keep an `AsyncLocalStorage`. */
+/** For effects. Async functions have `runningHandler`. */
 export const HeldKey = Context.Reference<HeldKey | undefined>("@coterie/rebalancer/calls/HeldKey", {
   defaultValue: () => undefined
 })

@@ -1,13 +1,15 @@
 /** The two kinds of handlers that users write, async functions and effects, in the one form that `RequestHandler` runs. */
+import { AsyncLocalStorage } from "node:async_hooks"
+
 import type { NodeId } from "@coterie/membership"
 import { Cause, type Clock, Context, Data, Effect, Exit, Predicate, Tracer } from "effect"
 
 import type { ShardCall, ShardQuestion } from "../model/ShardLease.ts"
 import { Annotated } from "./Annotated.ts"
 import type { Attempt, NoAnswer } from "./Attempt.ts"
-import { CallOrigin } from "./CallOrigin.ts"
+import { CallOrigin, type HandlerOrigin } from "./CallOrigin.ts"
 import { type Account, switchAccount } from "./computeTime.ts"
-import { HeldKey, heldKeys } from "./HeldKey.ts"
+import { HeldKey } from "./HeldKey.ts"
 import { handlerSpanOptions, hasTracer } from "./spans.ts"
 import { describeThrown } from "./values.ts"
 
@@ -20,9 +22,9 @@ export interface HandlerRun {
   /** How long it may go on when the shard leaves, in ms. */
   readonly handOverMillis: number
   /** What the handler's own calls come from. */
-  readonly origin: CallOrigin
+  readonly origin: HandlerOrigin
   /** Set when calls run one at a time. */
-  readonly held?: HeldKey
+  readonly held?: HeldKey | undefined
   /** Where its compute time goes; undefined when that is not measured. */
   readonly account: Account | undefined
   readonly answer: (value: unknown) => void
@@ -72,13 +74,23 @@ export const handlerByType =
 // oxlint-disable-next-line typescript/no-unsafe-type-assertion
 const typed = <Question>(asked: ShardQuestion<unknown>) => asked as ShardQuestion<Question>
 
-/** A handler that may return a promise. Aborting it fires its `signal`. */
+/** The async handler on whose behalf the current code runs. Fibers do not keep it, so effects use their context. */
+export const runningHandler = new AsyncLocalStorage<Pick<HandlerRun, "held" | "origin">>()
+
+/**
+ * A handler that may return a promise. Aborting it fires its `signal`.
+ *
+ * On Node 22, the first use of an `AsyncLocalStorage` makes every `await` of the process almost three times as slow. So
+ * a handler enters `runningHandler` only if it holds a key, if a shard has called it, or if `makesCalls` says that the
+ * shards of its kind have made a call.
+ */
 export const promiseHandler =
-  <Question>(handle: (call: ShardCall<Question>) => unknown): Handler =>
-  (asked, { answer, fail, held }) => {
+  <Question>(handle: (call: ShardCall<Question>) => unknown, makesCalls: () => boolean): Handler =>
+  (asked, { answer, attempt, fail, held, origin }) => {
     const call = new PromiseCall(typed<Question>(asked))
+    const isTracked = held !== undefined || attempt.label !== undefined || makesCalls()
     try {
-      const result = held === undefined ? handle(call) : heldKeys.run(held, handle, call)
+      const result = isTracked ? runningHandler.run({ held, origin }, handle, call) : handle(call)
       if (Predicate.isPromiseLike(result)) void Promise.resolve(result).then(answer, fail)
       else answer(result)
     } catch (thrown) {

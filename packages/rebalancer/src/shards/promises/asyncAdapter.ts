@@ -48,12 +48,13 @@ export const asyncAdapter = <Question, Answer, State, ReadQuestion, ReadAnswer, 
   },
   ended: Promise<void>
 ): ShardCode<State, ShardOwn, never> => {
+  const kind = { schema, ended, makesCalls: false }
   const runWith = (more: object) =>
     promiseShard<Question, Answer>(
       (shard, owned) =>
         // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- The compiler cannot relate `State` to the option `state`.
         run?.(shard, { ...owned, ...more } as unknown as Owned<Question, Answer, State, Answers, Asked, Failure>),
-      { schema, ended }
+      kind
     )
   if (state === undefined) return { run: run && runWith({}) }
   return {

@@ -8,8 +8,7 @@ import type { StandardSchemaV1 } from "effect/StandardSchema"
 
 import type { CallOrigin } from "../calls/CallOrigin.ts"
 import type { Caller, CallResult } from "../calls/callOwner.ts"
-import { type Handler, handlerByType, promiseHandler } from "../calls/handlers.ts"
-import { heldKeys } from "../calls/HeldKey.ts"
+import { type Handler, handlerByType, promiseHandler, runningHandler } from "../calls/handlers.ts"
 import { OwnCaller } from "../calls/OwnCaller.ts"
 import { type Offer, RequestHandler } from "../host/requestHandler.ts"
 import type { RunShard, ShardOwn } from "../host/shardWork.ts"
@@ -120,10 +119,10 @@ export type OwnCalls<Question, Answer, Failure, Answers> = Omit<
   "forward"
 >
 
-/** `origin` is set for the calls of a shard's work. */
+/** `work` is set for a shard's own calls. It is their origin unless a running handler makes them. */
 export const promiseCalls = <Question, Answer, Failure, Answers>(
   caller: Caller,
-  origin?: CallOrigin
+  work?: CallOrigin
 ): PromiseCalls<Question, Answer, Failure, Answers> => {
   const start = (
     key: string,
@@ -132,7 +131,10 @@ export const promiseCalls = <Question, Answer, Failure, Answers>(
     onResult: (result: CallResult<Answer>) => void
   ): void => {
     const signal = options?.signal
-    const own = { timeout: options?.timeout, signal, held: heldKeys.getStore(), origin }
+    const handler = runningHandler.getStore()
+    // A timer or a socket keeps the store of the handler that made it, and may later serve any other code.
+    const origin = handler === undefined || handler.origin.hasEnded ? work : handler.origin
+    const own = { timeout: options?.timeout, signal, held: handler?.held, origin }
     if (signal === undefined) return void caller.call(key, question, own, onResult)
     const onAbort = () => abort()
     signal.addEventListener("abort", onAbort)
@@ -171,20 +173,34 @@ const handlerOf = <F extends Function>(
     ? toHandler(given)
     : handlerByType(new Map(Object.entries(given).map(([type, one]) => [type, toHandler(one)])))
 
+/** What the shards of one kind share in a process. */
+export interface PromiseKind {
+  readonly schema: StandardSchemaV1 | undefined
+  readonly ended: Promise<void>
+  /** Whether any of them has made a call without a label. Their handlers then get labels. */
+  makesCalls: boolean
+}
+
 /**
  * An async function as the work of a shard. Once `ended` has resolved, a function that ignores its signal is no longer
  * waited for.
  */
 export const promiseShard = <Question, Answer>(
   run: (shard: number, owned: OwnedShard<Question, Answer>) => unknown,
-  { ended, schema }: { readonly schema: StandardSchemaV1 | undefined; readonly ended: Promise<void> }
+  kind: PromiseKind
 ): RunShard<ShardOwn> =>
   Effect.fnUntraced(function* (shard) {
+    const { ended, schema } = kind
     const lease = yield* ShardLease
     const requests = yield* RequestHandler
     const context = yield* Effect.context()
     const caller = yield* Effect.flatten(OwnCaller)
-    const { call, subscribe, tryCall } = promiseCalls(caller, requests.origin)
+    const { call, subscribe, tryCall } = promiseCalls(caller, {
+      beginCall: () => {
+        kind.makesCalls = true
+        return requests.origin.beginCall()
+      }
+    })
     const fields = { shard, token: lease.token }
     const { abort, leave, leaving, offer, signal, withdrawAll } = makeOffering(requests)
     yield* Effect.logInfo("the work of a shard starts", fields)
@@ -203,7 +219,7 @@ export const promiseShard = <Question, Answer>(
       answer: (handlers, options) =>
         offer({
           kind: "call",
-          handler: handlerOf(handlers, promiseHandler),
+          handler: handlerOf(handlers, (handle) => promiseHandler(handle, () => kind.makesCalls)),
           schema,
           oneAtATime: options?.oneAtATime
         }),
