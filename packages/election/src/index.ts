@@ -70,7 +70,6 @@ export { StoreNote } from "./note/StoreNote.ts"
 export { VotersNote } from "./note/VotersNote.ts"
 export { LeasedQuorumElection } from "./strategies/leasedQuorum/LeasedQuorumElection.ts"
 export { LeasedQuorumOptions } from "./strategies/leasedQuorum/LeasedQuorumOptions.ts"
-export { type Lease } from "./strategies/lease/core/leaseContenderState.ts"
 export {
   LeadershipExplanation,
   LeadershipRule,
@@ -81,6 +80,7 @@ export { LeaseElection } from "./strategies/lease/LeaseElection.ts"
 export { LeaseElectionOptions } from "./strategies/lease/LeaseElectionOptions.ts"
 export {
   type Holder,
+  type Lease,
   type LeaseNote,
   type LeaseNotes,
   LeaseStore,
@@ -95,7 +95,7 @@ export { mayServeRead, type ReadDemand, replicaAgeMillis, type ReplicaProgress }
 export { type ReadLevel, stalenessMillisOf } from "./engines/reads/core/readLevel.ts"
 export { leaseNowMillis, leaseTimeReader, SuspendClock } from "./leadership/SuspendClock.ts"
 export { SqlitePromiseStore } from "./strategies/leasedQuorum/SqlitePromiseStore.ts"
-export { ChangingVoters, type ListedVoters } from "./strategies/leasedQuorum/ChangingVoters.ts"
+export { ChangingVoters, type ListedVoters } from "./leadership/ChangingVoters.ts"
 export { Election, type Leadership, NotLeading, type Quorum, TransferRefused } from "./Election.ts"
 export { type EarlierGrants, type Grants, LeaderLease, LeadershipLost } from "./leadership/LeaderLease.ts"
 export {

@@ -1,5 +1,5 @@
 /** The rules of a diagnosis, and of a change of members. All of it is pure. */
-export { quorumSize } from "./leadership/core/quorumSize.ts"
+export { quorumSize } from "./core/quorumSize.ts"
 export { type Difference, differences, type MemberSettings, type Side } from "./engines/diagnosis/core/differences.ts"
 export { formatBytes } from "./engines/diagnosis/core/formatBytes.ts"
 export { driverIdOf, groupName } from "./engines/diagnosis/core/groupNames.ts"

@@ -8,7 +8,7 @@ import { makeAlarm, nextBeat } from "@coterie/membership/internal/alarm"
 import { checkOptions, Time } from "@coterie/membership/internal/options"
 import { type Cause, Clock, Context, Deferred, Duration, Effect, Layer, Metric, Predicate, Schema } from "effect"
 
-import { excuseLag, judgeLiveness, type LoopObservation, seeLoop, watchLoop } from "./runtime/health/core/liveness.ts"
+import { excuseLag, judgeLiveness, type LoopObservation, seeLoop, watchLoop } from "./core/liveness.ts"
 
 /** The phases that a process goes through before it serves, in order. `completeJoin` determines when `join` ends. */
 export type StartupPhase = "bind" | "join"

@@ -1,6 +1,6 @@
 /** The `coterie` program. */
-import { commandLine, type CommandsByTask } from "./cli/commandLine.ts"
-import { runMain } from "./cli/process/runMain.ts"
+import { commandLine, type CommandsByTask } from "./commandLine/commandLine.ts"
+import { runMain } from "./commandLine/runMain.ts"
 import { devCommand } from "./dev/command.ts"
 import { bundledFeatures } from "./features/bundled.ts"
 

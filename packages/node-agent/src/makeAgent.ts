@@ -3,16 +3,16 @@ import { Effect, type FileSystem, Layer, type Types } from "effect"
 
 import { AgentFailed } from "./AgentFailed.ts"
 import type { ApiServer } from "./api/ApiServer.ts"
-import { commandLine, type Program } from "./cli/commandLine.ts"
-import { runMain } from "./cli/process/runMain.ts"
+import { commandLine, type Program } from "./commandLine/commandLine.ts"
+import { runMain } from "./commandLine/runMain.ts"
 import type { ConfigInvalid } from "./config/ConfigInvalid.ts"
-import { type ConfigOf, type ConfigSchema, configSchema } from "./config/configSchema.ts"
 import { findUnreadSecret } from "./config/files/namedFiles.ts"
 import { configFromCode, type ConfigSources, type LoadedConfig, readConfig } from "./config/loadConfig.ts"
 import type { RuntimeConfig } from "./config/runtimeConfig.ts"
 import type { ConfigInput } from "./config/sources/configInput.ts"
 import type { Feature, Runtime, TypesOf } from "./Feature.ts"
 import type { GivenTransports } from "./runtime/cluster/startCluster.ts"
+import { type ConfigOf, type ConfigSchema, configSchema } from "./runtime/configSchema.ts"
 
 /**
  * `makeAgent` returns this agent, which has the chosen features. Its configuration accepts only the keys of the runtime

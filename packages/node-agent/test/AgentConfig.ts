@@ -2,10 +2,10 @@
 import type { Effect, FileSystem } from "effect"
 
 import type { ConfigInvalid } from "../src/config/ConfigInvalid.ts"
-import { type ConfigSchema, configSchema } from "../src/config/configSchema.ts"
 import { configFromCode, type ConfigSources, type LoadedConfig, readConfig } from "../src/config/loadConfig.ts"
 import type { ConfigInput } from "../src/config/sources/configInput.ts"
 import { builtInFeatures } from "../src/features/builtIn.ts"
+import { type ConfigSchema, configSchema } from "../src/runtime/configSchema.ts"
 
 /** Configuration of an agent, defaults filled in. */
 export const AgentConfig: ConfigSchema<(typeof builtInFeatures)[number]> = configSchema(builtInFeatures)

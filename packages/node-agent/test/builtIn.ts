@@ -1,12 +1,12 @@
-import { resolve } from "@coterie/election/rules"
 /** The shapes and sentences of an agent with all built-in features. */
+import { resolve } from "@coterie/election/rules"
 import { Context, Effect, Schema } from "effect"
 
 import { BuiltInEvent, BuiltInStatus } from "../src/AgentApi.ts"
+import { sentencesOf } from "../src/core/sentencesOf.ts"
 import { localityEvents } from "../src/features/locality/events.ts"
 import { type AnyEvent, EventGap } from "../src/runtime/events/AgentEvent.ts"
 import { describeEvent } from "../src/runtime/events/describeEvent.ts"
-import { sentencesOf } from "../src/runtime/status/core/sentencesOf.ts"
 import { Status } from "../src/runtime/status/Status.ts"
 
 /** `/v1/status` */

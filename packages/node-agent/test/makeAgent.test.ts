@@ -9,7 +9,7 @@ import { Context, Duration, Effect, Layer, Redacted, References, Schema } from "
 import { HttpServerResponse } from "effect/http"
 import { HttpApiEndpoint, HttpApiGroup } from "effect/http-api"
 
-import { commandLine } from "../src/cli/commandLine.ts"
+import { commandLine } from "../src/commandLine/commandLine.ts"
 import {
   AgentElection,
   ApiServer,

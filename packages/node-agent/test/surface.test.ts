@@ -3,7 +3,7 @@ import { expect, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { OpenApi } from "effect/http-api"
 
-import { helpText } from "../src/cli/help/helpPage.ts"
+import { helpText } from "../src/commandLine/help/helpPage.ts"
 import { AgentApi } from "../src/index.ts"
 import { coterie } from "../src/main.ts"
 import { withAgent } from "./api/withAgent.ts"

@@ -27,7 +27,7 @@ it.each([
 ])("finds %s", (code) => expect(faultsOf(code)).toHaveLength(1))
 
 it.each([
-  "runtime/replicaFailure.ts",
+  "hosting/replicaFailure.ts",
   "features/replicas/node/deletions.ts",
   "features/replicas/node/checkedHost.ts",
   "features/processHost/layer.ts",

@@ -6,7 +6,7 @@
  */
 import { Context, type Duration, type Effect, Schema } from "effect"
 
-import type { ListedVoters } from "../strategies/leasedQuorum/ChangingVoters.ts"
+import type { ListedVoters } from "./ChangingVoters.ts"
 
 /** Leadership ended while work depended on it, or this node was not the leader to begin with. */
 export class LeadershipLost extends Schema.TaggedError<LeadershipLost>()("LeadershipLost", {

@@ -10,7 +10,7 @@ import type { NodeId } from "@coterie/membership"
 import { Duration, Effect, Option, type Scope, Stream, SubscriptionRef } from "effect"
 
 import type { Leadership } from "../Election.ts"
-import type { ListedVoters } from "../strategies/leasedQuorum/ChangingVoters.ts"
+import type { ListedVoters } from "./ChangingVoters.ts"
 import { type EarlierGrants, LeaderLease, LeadershipLost } from "./LeaderLease.ts"
 import { retryDelay, untilKnown } from "./untilKnown.ts"
 

@@ -7,8 +7,19 @@
 import { Context, Effect, Layer, Ref, Schema } from "effect"
 
 import { ProtocolViolation, TimedOut, Unauthorized, Unavailable } from "../ConsensusGroups.ts"
-import type { Lease } from "../strategies/lease/core/leaseContenderState.ts"
 import { describeReason } from "./describeReason.ts"
+
+/** A store keeps a lease in this form. */
+export interface Lease {
+  /** Who holds it, or undefined after a release. */
+  readonly holder: string | undefined
+  /** Rises with every holder: the fencing token. */
+  readonly epoch: number
+  /** Changes whenever the holder renews. */
+  readonly seq: number
+  /** For how long a renewal makes the holder lead, as the holder says. */
+  readonly ttlMillis: number
+}
 
 /** A call to a lease store failed. A failed change may still have been applied: read the lease to find out. */
 export class LeaseStoreError extends Schema.TaggedError<LeaseStoreError>()("LeaseStoreError", {

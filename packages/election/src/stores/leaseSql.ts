@@ -7,8 +7,7 @@
 import { Effect, Schema } from "effect"
 
 import { ProtocolViolation } from "../ConsensusGroups.ts"
-import type { Lease } from "../strategies/lease/core/leaseContenderState.ts"
-import type { Holder, LeaseNote, NoteChange, TakeOver } from "./LeaseStore.ts"
+import type { Holder, Lease, LeaseNote, NoteChange, TakeOver } from "./LeaseStore.ts"
 
 /** A value that every SQL database knows. */
 export type SqlValue = string | number | null

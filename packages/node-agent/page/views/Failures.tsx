@@ -5,7 +5,7 @@
 import { fewOf } from "@coterie/election/rules"
 
 import { onlyGroup } from "../../src/core/groupPhrase.ts"
-import type { DomainLoss } from "../../src/runtime/engines/core/diagnose.ts"
+import type { DomainLoss } from "../../src/engines/core/diagnose.ts"
 import type { useStore } from "../cluster/readings.ts"
 import { Card, Name, State, Table, whole } from "../kit.ts"
 

@@ -4,9 +4,9 @@ import { fewOf } from "@coterie/election/rules"
 import type { ComponentChildren } from "preact"
 
 import { groupPhrase, onlyGroup } from "../../src/core/groupPhrase.ts"
+import { bySentence } from "../../src/core/sentencesOf.ts"
 import type { ReplicasReport } from "../../src/features/replicas/model/responses.ts"
 import { causesFirst } from "../../src/runtime/status/core/causes.ts"
-import { bySentence } from "../../src/runtime/status/core/sentencesOf.ts"
 import { nameOf, usePlacementOf } from "../cluster/placement.ts"
 import {
   ageIfStale,

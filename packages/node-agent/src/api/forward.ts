@@ -13,10 +13,10 @@ import {
   ProblemDetails
 } from "effect/http"
 
+import { CurrentConfig } from "../config/CurrentConfig.ts"
 import { arePeersProven } from "../config/peerTrust.ts"
 import type { RuntimeConfig } from "../config/runtimeConfig.ts"
-import { PeerNetwork } from "../runtime/cluster/PeerNetwork.ts"
-import { CurrentConfig } from "../runtime/CurrentConfig.ts"
+import { PeerNetwork } from "../peers/PeerNetwork.ts"
 import { Caller } from "./Caller.ts"
 
 const Forwarded = Schema.Struct({

@@ -1,5 +1,5 @@
 /** How a command ends. The codes are stable; scripts rely on them. */
-import { Runtime, Schema } from "effect"
+import { Effect, Runtime, Schema } from "effect"
 
 /** Exit codes of `coterie`. */
 export const exitCode = {
@@ -60,3 +60,7 @@ export const refusedError = (detail: string): CliFailure => new CliFailure({ cod
 /** The failure of a command that may have changed something already: `refused` would promise that it has not. */
 export const afterChange = (failure: CliFailure): CliFailure =>
   failure.code === exitCode.refused ? new CliFailure({ code: exitCode.underWay, detail: failure.detail }) : failure
+
+/** Fails with every problem on a line of its own. */
+export const configFailure = (problems: ReadonlyArray<string>) =>
+  Effect.fail(new CliFailure({ code: exitCode.config, detail: problems.join("\n") }))

@@ -5,9 +5,9 @@ import { Effect, FileSystem, Option, Result, Schema } from "effect"
 
 import { holderName, newToken, parseTokens, type TokenHolder, tokenLine } from "../config/files/apiTokens.ts"
 import { readBounded } from "../config/files/readBounded.ts"
+import { writeSynced } from "../system/writeSynced.ts"
 import { usageError } from "./exit.ts"
 import { note, printReport } from "./print/output.ts"
-import { writeSynced } from "./writeSynced.ts"
 
 const NewToken = Schema.Struct({
   schema: Schema.Literal("token-create/v1"),

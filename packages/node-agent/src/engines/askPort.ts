@@ -5,8 +5,8 @@ import { connect as connectSecurely, type ConnectionOptions } from "node:tls"
 import { lookup } from "@coterie/membership/internal/sharedLookup"
 import { type Duration, Effect, Redacted } from "effect"
 
-import { readTls } from "../runtime/engines/credentials.ts"
-import type { Access } from "../runtime/engines/EngineAddress.ts"
+import { readTls } from "./credentials.ts"
+import type { Access } from "./EngineAddress.ts"
 
 const responseLengthMax = 65_536
 

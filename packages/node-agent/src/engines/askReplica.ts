@@ -8,7 +8,7 @@ import { text } from "node:stream/consumers"
 import { lookup } from "@coterie/membership/internal/sharedLookup"
 import { Effect, Redacted } from "effect"
 
-import { codeOf, messageOf } from "../runtime/engines/attempt.ts"
+import { codeOf, messageOf } from "../system/attempt.ts"
 import { groupedOptions } from "./groupedOptions.ts"
 
 /** The engine's section, and its path in the configuration. */

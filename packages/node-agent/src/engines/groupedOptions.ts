@@ -3,7 +3,7 @@ import { Effect, type Schema } from "effect"
 
 import type { Login, tlsKeys } from "../config/sections/engineKeys.ts"
 import { onlyGroup } from "../core/groupPhrase.ts"
-import { readTls, userOf } from "../runtime/engines/credentials.ts"
+import { readTls, userOf } from "./credentials.ts"
 import type { groupedKeys } from "./groupedKeys.ts"
 
 /** Fails with `AgentFailed` when a file cannot be read. */

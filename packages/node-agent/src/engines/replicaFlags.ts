@@ -1,5 +1,5 @@
 /** Reads command lines in which each flag is one word. */
-import type { PlacedReplica } from "../runtime/engines/EngineHosting.ts"
+import type { PlacedReplica } from "./EngineHosting.ts"
 
 const partsOf = (flag: string) => /^--?([^=]+)(?:=(.*))?$/s.exec(flag)?.slice(1) ?? []
 

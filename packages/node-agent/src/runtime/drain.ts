@@ -5,8 +5,8 @@ import { Duration, Effect, Latch, Schedule } from "effect"
 
 import { hasVote } from "../config/voters.ts"
 import { type DrainActions, Health } from "../Health.ts"
-import type { KeptAgents } from "./agents/keepList.ts"
-import { drainingLabel, isDraining, setLabel } from "./cluster/memberLabels.ts"
+import type { KeptAgents } from "../peers/agents/keepList.ts"
+import { drainingLabel, isDraining, setLabel } from "../peers/memberLabels.ts"
 
 /** Announces a drain by a label, so that no member transfers leadership to this node. */
 export const announceDrain = (membership: Membership["Service"]): DrainActions => ({

@@ -5,10 +5,10 @@ import { HttpServerRequest, HttpServerResponse } from "effect/http"
 
 import { Caller } from "../../src/api/Caller.ts"
 import { forwardTo } from "../../src/api/forward.ts"
+import type { CurrentConfig } from "../../src/config/CurrentConfig.ts"
 import { newSwimKey } from "../../src/config/sections/swimKey.ts"
 import { Health } from "../../src/Health.ts"
-import { PeerNetwork } from "../../src/runtime/cluster/PeerNetwork.ts"
-import type { CurrentConfig } from "../../src/runtime/CurrentConfig.ts"
+import { PeerNetwork } from "../../src/peers/PeerNetwork.ts"
 import { AgentServices } from "../builtInAgent.ts"
 import { eventually, makeSwimFleet } from "../swimFleet.ts"
 

@@ -4,8 +4,8 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schedule } from "effect"
 import type { OpenApi } from "effect/http-api"
 
-import type { Role } from "../../src/api/guard/core/access.ts"
 import { newToken, tokenLine } from "../../src/config/files/apiTokens.ts"
+import type { Role } from "../../src/core/roles.ts"
 import { temporaryFolder } from "../temporaryFolder.ts"
 import { type Answer, withAgent } from "./withAgent.ts"
 

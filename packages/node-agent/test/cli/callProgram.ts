@@ -1,8 +1,8 @@
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Console, Effect } from "effect"
 
-import { runCommandLine } from "../../src/cli/runCommandLine.ts"
 import { StopSignal } from "../../src/cli/StopSignal.ts"
+import { runCommandLine } from "../../src/commandLine/runCommandLine.ts"
 import { coterie } from "../../src/main.ts"
 
 /** Runs a command line in this process, as the program would. Quotes keep words together. */

@@ -5,7 +5,7 @@ import { TestConsole } from "effect/testing"
 import { despiteSignals } from "../../src/cli/despiteSignals.ts"
 import { listenForSignals } from "../../src/cli/process/listenForSignals.ts"
 import { StopSignal } from "../../src/cli/StopSignal.ts"
-import { HandOverFailed } from "../../src/runtime/engines/HandOver.ts"
+import { HandOverFailed } from "../../src/engines/HandOver.ts"
 
 const signals = ["SIGINT", "SIGTERM", "SIGHUP"] as const
 

@@ -5,10 +5,10 @@ import { Effect, FileSystem, Layer, Redacted, Schema, SchemaGetter } from "effec
 
 import { defineFeature, FilePath, makeAgent, optional, Secret, withDefault } from "../../src/compose.ts"
 import { secretFileNotices } from "../../src/config/checks/secretFileNotices.ts"
-import { configSchema } from "../../src/config/configSchema.ts"
 import { describeConfig } from "../../src/config/describeConfig.ts"
 import { jsonSchemaText } from "../../src/config/jsonSchema.ts"
 import { configFromCode, readConfig } from "../../src/config/loadConfig.ts"
+import { configSchema } from "../../src/runtime/configSchema.ts"
 import { changesBetween, settingsOf } from "../../src/runtime/reload/settings.ts"
 
 const schemaOf = (keys) => configSchema([defineFeature({ name: "hook", config: { hook: keys } })])

@@ -1,12 +1,12 @@
 import { Effect } from "effect"
 import { expect, it } from "vitest"
 
-import { configSchema } from "../../src/config/configSchema.ts"
 import { decodeConfig } from "../../src/config/sources/decodeConfig.ts"
 import { builtInFeatures } from "../../src/features/builtIn.ts"
 import { primaries } from "../../src/features/primaries/feature.ts"
 import { processHost } from "../../src/features/processHost/feature.ts"
 import { replicas } from "../../src/features/replicas/feature.ts"
+import { configSchema } from "../../src/runtime/configSchema.ts"
 import { configFrom } from "../AgentConfig.ts"
 
 const all = [...builtInFeatures, primaries, processHost, replicas]

@@ -6,7 +6,7 @@ import { findingKey } from "@coterie/election/rules"
 import { Effect } from "effect"
 import { assert, describe, expect, it } from "vitest"
 
-import { answerStop } from "../../src/runtime/engines/core/answerStop.ts"
+import { answerStop } from "../../src/engines/core/answerStop.ts"
 import { sharedRules } from "../../src/runtime/status/knownRules.ts"
 import { answerOf, casesOf, edited, findingLines, judge, type Judged, whoMayStop } from "./Suite.ts"
 import { suites } from "./suites.ts"

@@ -2,8 +2,8 @@
 import { applyRules } from "@coterie/election/rules"
 import { assert, it } from "vitest"
 
+import { diagnose } from "../../src/engines/core/diagnose.ts"
 import { agentRules } from "../../src/features/groups/core/agentRules.ts"
-import { diagnose } from "../../src/runtime/engines/core/diagnose.ts"
 import { casesOf, judge } from "./Suite.ts"
 import { suites } from "./suites.ts"
 

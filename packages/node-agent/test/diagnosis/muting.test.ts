@@ -1,7 +1,7 @@
 import { expect, it } from "vitest"
 
-import { diagnose } from "../../src/runtime/engines/core/diagnose.ts"
-import { unreadable } from "../../src/runtime/engines/core/rules/reading.ts"
+import { diagnose } from "../../src/engines/core/diagnose.ts"
+import { unreadable } from "../../src/engines/core/rules/reading.ts"
 import { groupOf, membersOn, readingOf } from "../support/engineReadings.ts"
 
 it("the groups are judged once the finding that made the view partial is muted", () => {

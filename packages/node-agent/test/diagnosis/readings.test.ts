@@ -1,7 +1,7 @@
 /** What a restart needs from the drivers' readings, on recordings of real clusters. */
 import { assert, it } from "vitest"
 
-import { okToStop } from "../../src/runtime/engines/core/okToStop.ts"
+import { okToStop } from "../../src/engines/core/okToStop.ts"
 import { casesOf, edited, judge } from "./Suite.ts"
 import { suites } from "./suites.ts"
 

@@ -2,13 +2,13 @@
 import { Effect } from "effect"
 import { assert, describe, it } from "vitest"
 
+import { answerStop } from "../../src/engines/core/answerStop.ts"
+import { afterHandOvers } from "../../src/engines/core/leadership.ts"
 import { reportOf } from "../../src/features/check/reportOf.ts"
 import { newFaults } from "../../src/features/restart/core/newFaults.ts"
 import { nextStep } from "../../src/features/restart/core/nextStep.ts"
 import { combineReadings, nodesOf } from "../../src/features/restart/core/nodesOf.ts"
 import { requestOf } from "../../src/features/restart/core/requestOf.ts"
-import { answerStop } from "../../src/runtime/engines/core/answerStop.ts"
-import { afterHandOvers } from "../../src/runtime/engines/core/leadership.ts"
 import { casesOf, judge } from "./Suite.ts"
 import { suites } from "./suites.ts"
 

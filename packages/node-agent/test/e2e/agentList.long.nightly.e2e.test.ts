@@ -5,7 +5,7 @@ import { dirname, join } from "node:path"
 import { assert, it } from "@effect/vitest"
 
 import { newSwimKey } from "../../src/config/sections/swimKey.ts"
-import type { KeptList } from "../../src/runtime/agents/core/ownList.ts"
+import type { KeptList } from "../../src/peers/agents/core/ownList.ts"
 import { LeaderReport } from "../../src/runtime/election/responses.ts"
 import { agreedLeader, makeLead } from "./AgentCluster.ts"
 import { configFile, eventually, freePorts, type RunningAgent, start, startAgentFrom } from "./AgentProcess.ts"

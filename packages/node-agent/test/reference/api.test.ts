@@ -27,7 +27,7 @@ const concepts = {
   election: {
     "Leading without Effect": /^lead[./]|^leadership\/leaderHandle|^platform\/programLogger/,
     "Scheduled jobs": /^jobs/,
-    Elections: /^Election|^leadership\//,
+    Elections: /^Election|^(core|leadership)\//,
     Strategies: /^strategies\//,
     "Lease stores": /^stores\/|^lead\/openStore/,
     Fencing: /^fence\//,
@@ -63,10 +63,10 @@ const concepts = {
     "Composing an agent": /^makeAgent|^Feature|^AgentFailed/,
     "Built-in features": /^features\/(builtIn|\w+\/feature)/,
     "Services of the features": /^features\//,
-    "Services of the runtime": /^runtime\/|^Health|^leadership\//,
+    "Services of the runtime": /^(runtime|peers)\/|^Health|^leadership\//,
     Configuration: /^config\//,
     "Routes, commands and tables": /^(api|cli|tables)\//,
-    Engines: /^runtime\/engines\//,
+    Engines: /^engines\//,
     "The driver of NATS": /^engines\/nats\//,
     "The driver of Valkey and Redis": /^engines\/valkey\//,
     "The API's client": /^AgentApi/

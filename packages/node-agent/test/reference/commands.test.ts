@@ -3,7 +3,7 @@ import { expect, it } from "@effect/vitest"
 
 import { exitMeanings } from "../../src/cli/exit.ts"
 import type { Row } from "../../src/cli/help/core/layout.ts"
-import { helpPage } from "../../src/cli/help/helpPage.ts"
+import { helpPage } from "../../src/commandLine/help/helpPage.ts"
 import { coterie } from "../../src/main.ts"
 import { plain, referencePage, table, withGeneratedPart } from "./generatedPart.ts"
 

@@ -2,9 +2,9 @@
 import { expect, it } from "@effect/vitest"
 import { Effect, Schema, SchemaAST } from "effect"
 
-import { configSchema } from "../../src/config/configSchema.ts"
 import { configFromCode } from "../../src/config/loadConfig.ts"
 import { bundledFeatures as features } from "../../src/features/bundled.ts"
+import { configSchema } from "../../src/runtime/configSchema.ts"
 import { reloadableKeys } from "../../src/runtime/reload/reloadableKeys.ts"
 import { isWithin } from "../../src/runtime/reload/settings.ts"
 import { referencePage, table, withGeneratedPart } from "./generatedPart.ts"

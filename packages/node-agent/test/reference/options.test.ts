@@ -78,8 +78,8 @@ const listed = [
 
   ["What `makeAgent` returns", "node-agent/src/makeAgent.ts", "CustomAgent", "members"],
   ["`defineFeature`", "node-agent/src/Feature.ts", "Feature"],
-  ["`defineEngine`", "node-agent/src/runtime/engines/EngineKind.ts", "EngineKind"],
-  ["An engine's session", "node-agent/src/runtime/engines/EngineSession.ts", "EngineSession"],
+  ["`defineEngine`", "node-agent/src/engines/EngineKind.ts", "EngineKind"],
+  ["An engine's session", "node-agent/src/engines/EngineSession.ts", "EngineSession"],
   ["`rule`", "election/src/engines/diagnosis/core/rule.ts", "RuleDeclaration"]
 ]
 

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, Layer, References, Schedule, Scope } from "effect"
 
 import { Health } from "../../src/Health.ts"
-import { isDraining } from "../../src/runtime/cluster/memberLabels.ts"
+import { isDraining } from "../../src/peers/memberLabels.ts"
 import { drain } from "../../src/runtime/drain.ts"
 import { configFrom } from "../AgentConfig.ts"
 import { AgentServices, builtInAgent } from "../builtInAgent.ts"

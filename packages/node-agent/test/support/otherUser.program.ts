@@ -4,9 +4,9 @@ import { readFile } from "node:fs/promises"
 import { Console, Effect, Layer, Logger, type Scope } from "effect"
 
 import { AgentFailed } from "../../src/AgentFailed.ts"
+import { checkingOwner } from "../../src/config/files/stateFolder.ts"
 import { endProcess, isAlive } from "../../src/features/processHost/processes.ts"
-import { tryTo } from "../../src/runtime/replicaFailure.ts"
-import { checkingOwner } from "../../src/runtime/stateFolder.ts"
+import { tryTo } from "../../src/hosting/replicaFailure.ts"
 import { configFrom } from "../AgentConfig.ts"
 
 const stateFolder = process.argv[2]

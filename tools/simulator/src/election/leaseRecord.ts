@@ -2,12 +2,12 @@
  * The one lease that a simulated store keeps, with what an observer outside knows of it; compare-and-set as
  * `LeaseStore` promises.
  */
-import type {
-  Lease,
-  LeaseAnswer,
-  LeaseCall
+import type { Lease } from "@coterie/election/-/src/stores/LeaseStore.ts"
+import {
+  type LeaseAnswer,
+  type LeaseCall,
+  nodeOf
 } from "@coterie/election/-/src/strategies/lease/core/leaseContenderState.ts"
-import { nodeOf } from "@coterie/election/-/src/strategies/lease/core/leaseContenderState.ts"
 
 import type { Invariant, LeadingUntil } from "./invariants.ts"
 

@@ -1,6 +1,7 @@
 /** The database at which simulated processes meet. It can be copied, restored and emptied. */
+import type { Lease } from "@coterie/election/-/src/stores/LeaseStore.ts"
 import type { RedisReading } from "@coterie/election/-/src/stores/redis/core/redisLease.ts"
-import type { Lease, LeaseAnswer } from "@coterie/election/-/src/strategies/lease/core/leaseContenderState.ts"
+import type { LeaseAnswer } from "@coterie/election/-/src/strategies/lease/core/leaseContenderState.ts"
 
 import { LeaseRecord, type LeaseRequest } from "../election/leaseRecord.ts"
 

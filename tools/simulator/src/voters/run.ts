@@ -2,7 +2,7 @@
  * Runs the leased election and its note while an operator keeps replacing voters, and faults strike in the middle of
  * the changes.
  */
-import { quorumSize } from "@coterie/election/-/src/leadership/core/quorumSize.ts"
+import { quorumSize } from "@coterie/election/-/src/core/quorumSize.ts"
 
 import { type ElectionMeasure, measureElection } from "../election/measure.ts"
 import { timing } from "../election/run.ts"

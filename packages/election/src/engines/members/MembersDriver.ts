@@ -6,8 +6,8 @@ import { monotonicMillis } from "@coterie/membership"
 import { Effect, Schedule } from "effect"
 
 import { Unavailable } from "../../ConsensusGroups.ts"
+import { quorumSize } from "../../core/quorumSize.ts"
 import { type ChangeOutcome, type GroupMembers, MembersUnreadable, type MembersView } from "../../GroupMembers.ts"
-import { quorumSize } from "../../leadership/core/quorumSize.ts"
 import type { GroupMember, MembersReading } from "./core/MembersReading.ts"
 
 /** Why a reading failed. */

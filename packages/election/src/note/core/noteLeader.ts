@@ -11,7 +11,7 @@
  * an earlier text that this leader did not find never appears. One request is open at a time, and the shell resends it
  * to the voters that have not responded until a majority has. `noteVoter.ts` has the voter's side.
  */
-import { quorumSize } from "../../leadership/core/quorumSize.ts"
+import { quorumSize } from "../../core/quorumSize.ts"
 import { isNewer, neverAsked, type NoteAnswer, type NoteQuestion, type WrittenNote } from "./noteVoter.ts"
 
 /** What a leader knows of its note. */

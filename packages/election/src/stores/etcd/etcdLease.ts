@@ -5,8 +5,7 @@
 import { Effect, Result, Schema } from "effect"
 
 import { ProtocolViolation } from "../../ConsensusGroups.ts"
-import type { Lease } from "../../strategies/lease/core/leaseContenderState.ts"
-import type { LeaseNote } from "../LeaseStore.ts"
+import type { Lease, LeaseNote } from "../LeaseStore.ts"
 
 /** A condition of an etcd transaction, as JSON. */
 export interface EtcdCompare {

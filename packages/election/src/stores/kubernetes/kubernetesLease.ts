@@ -3,8 +3,7 @@ import { createHash } from "node:crypto"
 
 import { DateTime, Record, Schema } from "effect"
 
-import type { Lease } from "../../strategies/lease/core/leaseContenderState.ts"
-import type { LeaseNote, TakeOver } from "../LeaseStore.ts"
+import type { Lease, LeaseNote, TakeOver } from "../LeaseStore.ts"
 
 const Time = Schema.String.check(Schema.isPattern(/^\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(\.\d{6})?Z$/))
 

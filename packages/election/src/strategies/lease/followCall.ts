@@ -4,9 +4,9 @@ import { createHash } from "node:crypto"
 import { OptionInvalid, PeerCall, PeerCalls } from "@coterie/membership"
 import { Effect, Option, Schema, type Scope } from "effect"
 
-import { holderAddress } from "../../lead/holderAddress.ts"
 import type { FollowReply, FollowRequest } from "./core/failsafe.ts"
 import { type ContenderEffect, type ContenderTiming, nodeOf } from "./core/leaseContenderState.ts"
+import { holderAddress } from "./holderAddress.ts"
 
 const Holder = Schema.String.check(Schema.isMaxLength(512))
 const shared = { holder: Holder, epoch: Schema.Natural, sentAtMillis: Schema.Finite }

@@ -2,7 +2,6 @@
 import { Context } from "effect"
 import { Command } from "effect/cli"
 
-import type { Feature } from "../../Feature.ts"
 import type { CommonFlag } from "../options.ts"
 
 /** The help of a command. */
@@ -42,9 +41,3 @@ export const withHelp =
 
 /** The annotation of the root command with the program's version. */
 export class Version extends Context.Service<Version, string>()("@coterie/node-agent/cli/help/withHelp/Version") {}
-
-/** The annotation of a flag or an argument whose values the shell can complete. */
-export class Values extends Context.Service<
-  Values,
-  (features: ReadonlyArray<Feature>) => Promise<ReadonlyArray<string>>
->()("@coterie/node-agent/cli/help/withHelp/Values") {}

@@ -1,7 +1,7 @@
 /** Problems as lines for people. */
 import type { Finding, Unchecked } from "@coterie/election"
 
-import { bySentence } from "../../runtime/status/core/sentencesOf.ts"
+import { bySentence } from "../../core/sentencesOf.ts"
 import type { Paint } from "./output.ts"
 import { printable } from "./table.ts"
 

@@ -3,7 +3,7 @@ import { createHash, randomBytes } from "node:crypto"
 
 import { Result } from "effect"
 
-import { type Role, roles } from "../../api/guard/core/access.ts"
+import { type Role, roles } from "../../core/roles.ts"
 import { lineBreak } from "./decodeText.ts"
 
 /** Whose token it is, and what it permits. */

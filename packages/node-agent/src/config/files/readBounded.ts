@@ -1,7 +1,7 @@
 /** Reads files that an operator names: text, of a bounded size. */
 import { Effect, FileSystem } from "effect"
 
-import { ownerIn } from "../../runtime/ownership.ts"
+import { ownerIn } from "../../system/ownership.ts"
 import { decodeText } from "./decodeText.ts"
 
 /** The text of a file, or a clause that says why it cannot be read. */

@@ -4,8 +4,8 @@ import { monotonicMillis } from "@coterie/membership"
 import { Duration, Effect } from "effect"
 
 import { CliFailure, exitCode, refusedError } from "../../cli/exit.ts"
-import type { Access } from "../../runtime/engines/EngineAddress.ts"
-import type { EngineProblem } from "../../runtime/engines/EngineSession.ts"
+import type { Access } from "../../engines/EngineAddress.ts"
+import type { EngineProblem } from "../../engines/EngineSession.ts"
 import { type FindableKind, usualPorts } from "./core/target.ts"
 
 /** The node that the operator named. */

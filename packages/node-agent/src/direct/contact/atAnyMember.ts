@@ -5,7 +5,7 @@ import { Duration, Effect, Option, Result } from "effect"
 
 import { CliFailure, exitCode } from "../../cli/exit.ts"
 import { Timeout } from "../../cli/options.ts"
-import { isStarved, type Stalls, withStalls } from "../../runtime/engines/runningTime.ts"
+import { isStarved, type Stalls, withStalls } from "../../engines/runningTime.ts"
 import type { Contact } from "./Contact.ts"
 import type { Target } from "./core/target.ts"
 import { makeContact } from "./makeContact.ts"

@@ -2,8 +2,8 @@
 import { Effect, Redacted, Struct } from "effect"
 
 import { type CliFailure, usageError } from "../../cli/exit.ts"
-import type { Access } from "../../runtime/engines/EngineAddress.ts"
-import { type EngineProblem, engineProblemOf, type EngineSession } from "../../runtime/engines/EngineSession.ts"
+import type { Access } from "../../engines/EngineAddress.ts"
+import { type EngineProblem, engineProblemOf, type EngineSession } from "../../engines/EngineSession.ts"
 import { type Contact, inTime } from "./Contact.ts"
 import type { Target } from "./core/target.ts"
 import { openNode } from "./openNode.ts"

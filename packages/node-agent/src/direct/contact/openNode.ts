@@ -3,7 +3,7 @@ import { ConsensusGroups } from "@coterie/election"
 import { Context, Effect, Layer } from "effect"
 
 import { usageError } from "../../cli/exit.ts"
-import { withDefaults } from "../../runtime/engines/openSession.ts"
+import { withDefaults } from "../../engines/openSession.ts"
 import type { Contact } from "./Contact.ts"
 
 /** The session with the node at this URL. It closes with the scope. */
@@ -24,7 +24,7 @@ const loneCluster = Effect.gen(function* () {
   const [{ startCluster }, { configSchema }, { configFromCode }] = yield* Effect.promise(() =>
     Promise.all([
       import("../../runtime/cluster/startCluster.ts"),
-      import("../../config/configSchema.ts"),
+      import("../../runtime/configSchema.ts"),
       import("../../config/loadConfig.ts")
     ])
   )

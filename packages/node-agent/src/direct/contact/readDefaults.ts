@@ -10,8 +10,8 @@ import { Effect, Predicate, Redacted, Struct } from "effect"
 import { CliFailure, exitCode } from "../../cli/exit.ts"
 import { environment } from "../../cli/process/environment.ts"
 import { type Engine, enginesOf } from "../../config/sections/backendSchema.ts"
+import type { Access } from "../../engines/EngineAddress.ts"
 import type { Feature } from "../../Feature.ts"
-import type { Access } from "../../runtime/engines/EngineAddress.ts"
 import { type FindableKind, splitAddresses } from "./core/target.ts"
 import { type SetVariables, setVariables } from "./core/variables.ts"
 
@@ -66,7 +66,7 @@ const sourced = <A>(value: A, variables: ReadonlyArray<SetVariables["url"]>): So
 /** The configuration, as the agent would read it. Fails with all its mistakes. */
 export const readConfigFile = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>, file: string) {
   const [{ configSchema }, { readConfig }] = yield* Effect.promise(() =>
-    Promise.all([import("../../config/configSchema.ts"), import("../../config/loadConfig.ts")])
+    Promise.all([import("../../runtime/configSchema.ts"), import("../../config/loadConfig.ts")])
   )
   const { config } = yield* Effect.mapError(
     readConfig(configSchema(features), { file, environment }),

@@ -8,9 +8,9 @@ import { usageError } from "../../cli/exit.ts"
 import { CaFile } from "../../cli/options.ts"
 import { note } from "../../cli/print/output.ts"
 import { builtInEngines } from "../../engines/builtIn.ts"
+import type { EngineKind } from "../../engines/EngineKind.ts"
+import { engineKindsOf } from "../../engines/Engines.ts"
 import type { Feature } from "../../Feature.ts"
-import type { EngineKind } from "../../runtime/engines/EngineKind.ts"
-import { engineKindsOf } from "../../runtime/engines/Engines.ts"
 import {
   type FindableKind,
   findableKinds,

@@ -7,7 +7,7 @@ import { type CliFailure, usageError } from "../../cli/exit.ts"
 import { readArmoured } from "../../config/files/readArmoured.ts"
 import { readSecret } from "../../config/files/readSecret.ts"
 import type { Login } from "../../config/sections/engineKeys.ts"
-import type { Access } from "../../runtime/engines/EngineAddress.ts"
+import type { Access } from "../../engines/EngineAddress.ts"
 import { type FindableKind, type Target, urlOf } from "./core/target.ts"
 import type { LoginFlags } from "./flags.ts"
 

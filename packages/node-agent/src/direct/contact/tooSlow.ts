@@ -1,5 +1,5 @@
 import { CliFailure, exitCode } from "../../cli/exit.ts"
-import type { Stalls } from "../../runtime/engines/runningTime.ts"
+import type { Stalls } from "../../engines/runningTime.ts"
 
 /** The failure of a reading that this process was too slow for. */
 export const tooSlow = ({ elapsedMillis, stalledMillis }: Stalls): CliFailure =>

@@ -1,6 +1,6 @@
 import { Schema } from "effect"
 
-import { replicaFields } from "../../runtime/engines/responses.ts"
+import { replicaFields } from "../../engines/responses.ts"
 
 const Replica = Schema.Struct({
   ...replicaFields,

@@ -1,8 +1,8 @@
 /** The response of one node of an engine with groups. */
 import { Schema } from "effect"
 
-import { EngineProblem } from "../../runtime/engines/EngineSession.ts"
-import { GroupObservation } from "../../runtime/engines/groups/GroupObservation.ts"
+import { EngineProblem } from "../../engines/EngineSession.ts"
+import { GroupObservation } from "../../engines/groups/GroupObservation.ts"
 
 /** One node of the engine. */
 export const NodeSurvey = Schema.Struct({

@@ -5,7 +5,7 @@
 import { EngineReading } from "@coterie/election"
 import { Schema } from "effect"
 
-import { EngineProblem } from "../../runtime/engines/EngineSession.ts"
+import { EngineProblem } from "../../engines/EngineSession.ts"
 import { NodeSurvey } from "./NodeSurvey.ts"
 
 const Look = Schema.Struct({

@@ -2,18 +2,13 @@
 import type { EngineReading, Finding } from "@coterie/election"
 import { applyRules, fewOf } from "@coterie/election/rules"
 
-import { diagnose } from "../../runtime/engines/core/diagnose.ts"
-import { unreadable } from "../../runtime/engines/core/rules/reading.ts"
-import { isPartialView } from "../../runtime/engines/core/survival.ts"
-import type { EngineKind } from "../../runtime/engines/EngineKind.ts"
-import { type GroupView, viewGroups } from "../../runtime/engines/groups/core/groupView.ts"
-import {
-  failedWith,
-  type Healths,
-  type ReplicaHealth,
-  replicaKey
-} from "../../runtime/engines/groups/core/replicaHealth.ts"
-import { groupsReading } from "../../runtime/engines/groups/groupsReading.ts"
+import { diagnose } from "../../engines/core/diagnose.ts"
+import { unreadable } from "../../engines/core/rules/reading.ts"
+import { isPartialView } from "../../engines/core/survival.ts"
+import type { EngineKind } from "../../engines/EngineKind.ts"
+import { type GroupView, viewGroups } from "../../engines/groups/core/groupView.ts"
+import { failedWith, type Healths, type ReplicaHealth, replicaKey } from "../../engines/groups/core/replicaHealth.ts"
+import { groupsReading } from "../../engines/groups/groupsReading.ts"
 import { usualPort } from "../contact/core/target.ts"
 import type { CheckedGroup } from "./CheckedGroup.ts"
 import { boundsOf, type Distances, findGain, writeTime } from "./core/gain.ts"

@@ -5,9 +5,9 @@
 import { type EngineReading, type Finding, silenceOf } from "@coterie/election"
 import { applyRules, findingKey } from "@coterie/election/rules"
 
-import { diagnose, type DiagnoseOptions, type EngineDiagnosis } from "../../runtime/engines/core/diagnose.ts"
-import { unreadable, unreadableRule } from "../../runtime/engines/core/rules/reading.ts"
-import type { EngineProblem } from "../../runtime/engines/EngineSession.ts"
+import { diagnose, type DiagnoseOptions, type EngineDiagnosis } from "../../engines/core/diagnose.ts"
+import { unreadable, unreadableRule } from "../../engines/core/rules/reading.ts"
+import type { EngineProblem } from "../../engines/EngineSession.ts"
 import type { CheckedGroup } from "./CheckedGroup.ts"
 import { checkGroups, type Source } from "./checkGroups.ts"
 import { expectationRules } from "./core/expectations.ts"

@@ -9,8 +9,8 @@ import {
   type EngineProblem,
   engineProblemOf,
   type EngineSession
-} from "../../runtime/engines/EngineSession.ts"
-import { observeGroup } from "../../runtime/engines/groups/GroupObservation.ts"
+} from "../../engines/EngineSession.ts"
+import { observeGroup } from "../../engines/groups/GroupObservation.ts"
 import { type Contact, explainProblem, inTime } from "../contact/Contact.ts"
 import { openNode } from "../contact/openNode.ts"
 import type { NodeSurvey } from "./NodeSurvey.ts"

@@ -2,9 +2,9 @@
 import { Duration, Effect, Result, type Scope } from "effect"
 
 import { CliFailure, exitCode } from "../../cli/exit.ts"
-import { type EngineSession, usualInspectTimeout } from "../../runtime/engines/EngineSession.ts"
-import { unreachableReplicas } from "../../runtime/engines/groups/readGroups.ts"
-import { isStarved, withStalls } from "../../runtime/engines/runningTime.ts"
+import { type EngineSession, usualInspectTimeout } from "../../engines/EngineSession.ts"
+import { unreachableReplicas } from "../../engines/groups/readGroups.ts"
+import { isStarved, withStalls } from "../../engines/runningTime.ts"
 import { type Contact, explainProblem, inTime, timeLeft } from "../contact/Contact.ts"
 import { tooSlow } from "../contact/tooSlow.ts"
 import { dependsOnSpeed, judgeLook, type JudgeOptions, mayBeOurFault, needsSecondLook } from "./judgeLooks.ts"

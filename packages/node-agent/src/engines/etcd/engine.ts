@@ -3,7 +3,7 @@ import { shellLine } from "@coterie/election/rules"
 import { Effect, Layer } from "effect"
 
 import { loginKeyNames } from "../../config/sections/engineKeys.ts"
-import { defineEngine } from "../../runtime/engines/EngineKind.ts"
+import { defineEngine } from "../EngineKind.ts"
 import { groupedProblems, httpSchemes } from "../groupedKeys.ts"
 import { etcdKeys } from "./config.ts"
 import { recognize } from "./core/recognize.ts"

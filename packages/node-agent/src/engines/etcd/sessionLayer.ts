@@ -4,8 +4,8 @@ import { explainWaitingEtcd, layerEtcd } from "@coterie/election/engine/etcd"
 import { Context, type Duration, Effect, Layer } from "effect"
 
 import { onlyGroup } from "../../core/groupPhrase.ts"
-import type { OpenOptions } from "../../runtime/engines/EngineKind.ts"
-import type { EngineSession } from "../../runtime/engines/EngineSession.ts"
+import type { OpenOptions } from "../EngineKind.ts"
+import type { EngineSession } from "../EngineSession.ts"
 import { groupedOptions } from "../groupedOptions.ts"
 import type { EtcdConfig } from "./config.ts"
 

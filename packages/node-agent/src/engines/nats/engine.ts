@@ -3,7 +3,7 @@ import { Effect, Layer } from "effect"
 
 import { loginProblems } from "../../config/checks/backendProblems.ts"
 import { loginKeyNames, tokenKeys } from "../../config/sections/engineKeys.ts"
-import { defineEngine } from "../../runtime/engines/EngineKind.ts"
+import { defineEngine } from "../EngineKind.ts"
 import { natsKeys } from "./config.ts"
 import { recognize } from "./core/recognize.ts"
 

@@ -4,8 +4,8 @@ import { plural } from "@coterie/election/rules"
 import { Context, Duration, Effect, Layer, Redacted } from "effect"
 
 import type { Login } from "../../config/sections/engineKeys.ts"
-import { readNamed, readTls, refuseUnread, userOf } from "../../runtime/engines/credentials.ts"
-import { engineProblemOf, type EngineSession } from "../../runtime/engines/EngineSession.ts"
+import { readNamed, readTls, refuseUnread, userOf } from "../credentials.ts"
+import { engineProblemOf, type EngineSession } from "../EngineSession.ts"
 import type { NatsConfig } from "./config.ts"
 import { layerNats, natsShowsAgents } from "./driver/nats.ts"
 

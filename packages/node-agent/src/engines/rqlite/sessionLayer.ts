@@ -3,8 +3,8 @@ import { ConsensusGroups } from "@coterie/election"
 import { layerRqlite } from "@coterie/election/engine/rqlite"
 import { Context, Effect, Layer } from "effect"
 
-import type { OpenOptions } from "../../runtime/engines/EngineKind.ts"
-import type { EngineSession } from "../../runtime/engines/EngineSession.ts"
+import type { OpenOptions } from "../EngineKind.ts"
+import type { EngineSession } from "../EngineSession.ts"
 import { groupedOptions } from "../groupedOptions.ts"
 import type { RqliteConfig } from "./config.ts"
 

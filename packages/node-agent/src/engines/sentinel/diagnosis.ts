@@ -1,7 +1,7 @@
 /** What is known about servers and Sentinels without a network. */
 import { Effect, Schema } from "effect"
 
-import type { EngineRules } from "../../runtime/engines/EngineKind.ts"
+import type { EngineRules } from "../EngineKind.ts"
 import { SentinelInspection, sentinelReading, sentinelRules } from "./driver/sentinel.ts"
 
 /** The rules, and the reading of a recording. */

@@ -6,7 +6,7 @@ import { Effect } from "effect"
 
 import { loginProblems } from "../../config/checks/backendProblems.ts"
 import { loginKeyNames } from "../../config/sections/engineKeys.ts"
-import { defineEngine } from "../../runtime/engines/EngineKind.ts"
+import { defineEngine } from "../EngineKind.ts"
 import { valkeyAddress } from "../valkey/engine.ts"
 import { sentinelKeys } from "./config.ts"
 

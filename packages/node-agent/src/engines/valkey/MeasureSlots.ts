@@ -2,7 +2,7 @@
 import type { Placement } from "@coterie/rebalancer"
 import type { Context, Duration, Effect } from "effect"
 
-import type { CheckSection, EngineProblem } from "../../runtime/engines/EngineSession.ts"
+import type { CheckSection, EngineProblem } from "../EngineSession.ts"
 import type { ClusterSurvey, SlotMover, ValkeyCluster } from "./driver/valkey.ts"
 
 /** The services that a plan needs. */

@@ -1,8 +1,8 @@
 /** How to connect to a Valkey Cluster, out of the keys of `backend`. */
 import { Effect, type Redacted } from "effect"
 
-import { readTls, userOf } from "../../runtime/engines/credentials.ts"
-import type { EngineProblem } from "../../runtime/engines/EngineSession.ts"
+import { readTls, userOf } from "../credentials.ts"
+import type { EngineProblem } from "../EngineSession.ts"
 import type { ValkeyConfig } from "./config.ts"
 
 /** The part of `ValkeyOptions` that says where and how to connect. */

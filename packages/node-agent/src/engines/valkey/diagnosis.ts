@@ -1,7 +1,7 @@
 /** What is known about a Valkey Cluster without a network. */
 import { Effect, Schema } from "effect"
 
-import type { EngineRules } from "../../runtime/engines/EngineKind.ts"
+import type { EngineRules } from "../EngineKind.ts"
 import { clusterReading, clusterRules, Inspection } from "./driver/valkey.ts"
 import { rearrange } from "./health/core/rearrange.ts"
 

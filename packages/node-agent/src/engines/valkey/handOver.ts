@@ -2,8 +2,8 @@
 import type { EngineReading } from "@coterie/election"
 import { Effect } from "effect"
 
-import type { EngineProblem } from "../../runtime/engines/EngineSession.ts"
-import { type HandOver, HandOverFailed } from "../../runtime/engines/HandOver.ts"
+import type { EngineProblem } from "../EngineSession.ts"
+import { type HandOver, HandOverFailed } from "../HandOver.ts"
 import type { ValkeyFailover } from "./driver/valkey.ts"
 
 const kinds = { blocked: "notNow", denied: "refused", timedOut: "unknown", unknown: "unknown" } as const

@@ -4,9 +4,9 @@ import { settled, whyMayNotLead } from "@coterie/election/rules"
 import { Effect, Result, Schema } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"
-import { noServer, serverLabel } from "../../runtime/cluster/core/labels.ts"
-import { handoverOf, unreadFacts } from "../../runtime/engines/core/unreadFacts.ts"
-import type { EngineProblem } from "../../runtime/engines/EngineSession.ts"
+import { noServer, serverLabel } from "../../core/labels.ts"
+import { handoverOf, unreadFacts } from "../core/unreadFacts.ts"
+import type { EngineProblem } from "../EngineSession.ts"
 import {
   blocked,
   type Consent,
@@ -15,7 +15,7 @@ import {
   type Mode,
   type PartReport,
   ServersIntent
-} from "../../runtime/engines/MemberRemover.ts"
+} from "../MemberRemover.ts"
 import type { ValkeyConfig } from "./config.ts"
 import { valkeyConnection } from "./connection.ts"
 import {

@@ -4,8 +4,8 @@
  */
 import { Context, Duration, Effect, Layer, Schema, Scope } from "effect"
 
-import type { OpenOptions } from "../../runtime/engines/EngineKind.ts"
-import { type EngineSession, usualInspectTimeout } from "../../runtime/engines/EngineSession.ts"
+import type { OpenOptions } from "../EngineKind.ts"
+import { type EngineSession, usualInspectTimeout } from "../EngineSession.ts"
 import type { ValkeyConfig } from "./config.ts"
 import { problemOf, valkeyConnection } from "./connection.ts"
 import {

@@ -3,7 +3,7 @@ import { EngineMember, Finding, Unchecked } from "@coterie/election"
 import { Schema } from "effect"
 
 import { CheckedGroup } from "../../direct/survey/CheckedGroup.ts"
-import { DomainLoss } from "../../runtime/engines/responses.ts"
+import { DomainLoss } from "../../engines/responses.ts"
 
 const Sentences = Schema.Array(Schema.String)
 

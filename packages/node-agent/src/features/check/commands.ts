@@ -1,9 +1,10 @@
 import { Effect, Option } from "effect"
 import { Argument, Command } from "effect/cli"
 
-import { Values, withHelp } from "../../cli/help/withHelp.ts"
+import { withHelp } from "../../cli/help/withHelp.ts"
 import { directFlags } from "../../cli/options.ts"
 import type { Feature } from "../../Feature.ts"
+import { Values } from "../../runtime/Values.ts"
 import { checkFlags } from "./flags.ts"
 import { findingCodes } from "./ignoreFlag.ts"
 

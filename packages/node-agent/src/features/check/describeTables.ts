@@ -9,7 +9,7 @@ import type { Paint } from "../../cli/print/output.ts"
 import { tableLines } from "../../cli/print/table.ts"
 import { shortMillis } from "../../core/shortDuration.ts"
 import type { CheckedGroup } from "../../direct/survey/CheckedGroup.ts"
-import { describeMembers, groupCounts, type MemberColumns, stateOf } from "../../runtime/engines/describeMembers.ts"
+import { describeMembers, groupCounts, type MemberColumns, stateOf } from "../../engines/describeMembers.ts"
 
 /** NATS may have thousands, and one server that is down affects them all. */
 const groupsShown = 5

@@ -12,9 +12,9 @@ import { checkEngine, type CheckOptions } from "../../direct/survey/checkEngine.
 import type { Judgement } from "../../direct/survey/judgeLooks.ts"
 import { probeAddresses } from "../../direct/survey/probeAddresses.ts"
 import type { Recording } from "../../direct/survey/Recording.ts"
-import type { EngineKind } from "../../runtime/engines/EngineKind.ts"
-import type { CheckSection } from "../../runtime/engines/EngineSession.ts"
-import { isStarved, withStalls } from "../../runtime/engines/runningTime.ts"
+import type { EngineKind } from "../../engines/EngineKind.ts"
+import type { CheckSection } from "../../engines/EngineSession.ts"
+import { isStarved, withStalls } from "../../engines/runningTime.ts"
 import { judgeRecording } from "./judgeRecording.ts"
 import { readRecording } from "./recordingFile.ts"
 

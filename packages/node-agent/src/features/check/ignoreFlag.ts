@@ -2,7 +2,7 @@
 import { Effect } from "effect"
 import { Flag } from "effect/cli"
 
-import { Values } from "../../cli/help/withHelp.ts"
+import { Values } from "../../runtime/Values.ts"
 
 /** The codes of all findings, for the completions. */
 export const findingCodes: Values["Service"] = async (features) => {

@@ -3,7 +3,7 @@ import { Effect } from "effect"
 
 import { type Judgement, judgeLooks, type JudgeOptions } from "../../direct/survey/judgeLooks.ts"
 import type { Look, Recording } from "../../direct/survey/Recording.ts"
-import type { EngineKind } from "../../runtime/engines/EngineKind.ts"
+import type { EngineKind } from "../../engines/EngineKind.ts"
 import { damaged } from "./recordingFile.ts"
 
 /** Judges the recorded answers by this release's rules. Fails with a clause that follows the name of the file. */

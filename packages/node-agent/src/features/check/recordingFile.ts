@@ -4,11 +4,11 @@ import { open } from "node:fs/promises"
 import { Effect, Predicate, Schema } from "effect"
 
 import { usageError } from "../../cli/exit.ts"
-import { writeSynced } from "../../cli/writeSynced.ts"
 import { readBounded } from "../../config/files/readBounded.ts"
 import { Recording, recordingFormat } from "../../direct/survey/Recording.ts"
-import { codeOf, messageOf } from "../../runtime/engines/attempt.ts"
-import type { EngineKind } from "../../runtime/engines/EngineKind.ts"
+import type { EngineKind } from "../../engines/EngineKind.ts"
+import { codeOf, messageOf } from "../../system/attempt.ts"
+import { writeSynced } from "../../system/writeSynced.ts"
 
 /** Far more than thousands of streams need. */
 const bytesMax = 256 * 1024 * 1024

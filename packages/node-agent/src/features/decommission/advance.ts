@@ -3,7 +3,7 @@ import { Membership } from "@coterie/membership"
 import { Effect, Struct } from "effect"
 
 import { leaderUnavailable } from "../../api/problems.ts"
-import { type PartReport, pending } from "../../runtime/engines/MemberRemover.ts"
+import { type PartReport, pending } from "../../engines/MemberRemover.ts"
 import { EventLog } from "../../runtime/events/EventLog.ts"
 import { commandOf, intentsOf, type Operation } from "../drain/intents/Operation.ts"
 import { Overrides } from "../drain/Overrides.ts"

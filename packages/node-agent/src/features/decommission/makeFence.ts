@@ -2,7 +2,7 @@
 import { type Election, LeaderLease } from "@coterie/election"
 import { Effect, Option } from "effect"
 
-import type { Blocker } from "../../runtime/engines/MemberRemover.ts"
+import type { Blocker } from "../../engines/MemberRemover.ts"
 
 /** Fails unless a step with this fencing token may change members. A missing token is older than any other. */
 export type Fence = (token: number | undefined) => Effect.Effect<void, Blocker>

@@ -2,7 +2,7 @@
 import { Effect } from "effect"
 
 import { NotThere } from "../../api/problems.ts"
-import type { Consent } from "../../runtime/engines/MemberRemover.ts"
+import type { Consent } from "../../engines/MemberRemover.ts"
 import {
   changesMembers,
   commandOf,

@@ -4,10 +4,10 @@ import { type Member, Membership } from "@coterie/membership"
 import { Effect } from "effect"
 
 import { NotThere } from "../../api/problems.ts"
-import { noServer, serverLabel } from "../../runtime/cluster/core/labels.ts"
-import { versionLabel } from "../../runtime/cluster/memberLabels.ts"
-import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
-import type { Blocker } from "../../runtime/engines/MemberRemover.ts"
+import { noServer, serverLabel } from "../../core/labels.ts"
+import type { Blocker } from "../../engines/MemberRemover.ts"
+import { versionLabel } from "../../peers/memberLabels.ts"
+import { PeerNetwork } from "../../peers/PeerNetwork.ts"
 import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
 import {
   type EngineIntent,

@@ -2,7 +2,7 @@
 import { NodeId } from "@coterie/membership"
 import { Schema } from "effect"
 
-import { Blocker, Consent, Start } from "../../runtime/engines/MemberRemover.ts"
+import { Blocker, Consent, Start } from "../../engines/MemberRemover.ts"
 import { Replacement } from "../drain/intents/Operation.ts"
 
 const Lines = Schema.Array(Schema.String)

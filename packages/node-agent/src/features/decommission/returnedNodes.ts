@@ -4,7 +4,7 @@ import { Membership } from "@coterie/membership"
 import { Effect } from "effect"
 
 import { groupPhrase } from "../../core/groupPhrase.ts"
-import { livingAgents } from "../../runtime/peers/gather.ts"
+import { livingAgents } from "../../peers/gather.ts"
 import { hasLeft, intentsOf, type Operation } from "../drain/intents/Operation.ts"
 import { Overrides } from "../drain/Overrides.ts"
 import { undrain } from "./advance.ts"

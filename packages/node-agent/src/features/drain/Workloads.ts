@@ -3,7 +3,7 @@ import type { Decided } from "@coterie/rebalancer"
 import { Context, type Effect } from "effect"
 
 import type { NotThere } from "../../api/problems.ts"
-import type { PartReport } from "../../runtime/engines/MemberRemover.ts"
+import type { PartReport } from "../../engines/MemberRemover.ts"
 import type { Place } from "./batch/Batch.ts"
 import type { Workload } from "./responses.ts"
 

@@ -4,7 +4,7 @@ import { type Member, Membership } from "@coterie/membership"
 import type { Decided } from "@coterie/rebalancer"
 import { Effect } from "effect"
 
-import { isDraining } from "../../runtime/cluster/memberLabels.ts"
+import { isDraining } from "../../peers/memberLabels.ts"
 import { Workloads } from "./Workloads.ts"
 
 /** Why the node's drain must be forced, as a clause. Undefined if it need not be, or the node is drained already. */

@@ -7,7 +7,7 @@ import { Membership, PeerCall, PeerCalls } from "@coterie/membership"
 import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
 import { Effect, Result, Schedule, Schema } from "effect"
 
-import { gather, livingAgents } from "../../runtime/peers/gather.ts"
+import { gather, livingAgents } from "../../peers/gather.ts"
 import { openIntents } from "./intents/Intents.ts"
 import { namesInTurn } from "./intents/Turn.ts"
 import { InTurn, type RunningMove, type Turns } from "./Turns.ts"

@@ -4,8 +4,8 @@ import { HttpApiEndpoint, HttpApiGroup, HttpApiSchema } from "effect/http-api"
 
 import { describe, GroupId, limit } from "../../api/parameters.ts"
 import { EngineUnavailable, LeaderUnavailable, NotThere } from "../../api/problems.ts"
+import type { Engines } from "../../engines/Engines.ts"
 import { Target, transferRefusals } from "../../runtime/election/api.ts"
-import type { Engines } from "../../runtime/engines/Engines.ts"
 import { overrideRefusals } from "../drain/api.ts"
 import { OverridesReport } from "../drain/responses.ts"
 import {

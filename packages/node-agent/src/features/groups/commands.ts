@@ -8,9 +8,9 @@ import { onOff } from "../../cli/onOff.ts"
 import { readFlags, changeFlags } from "../../cli/options.ts"
 import { acceptUnchecked, asking, limitFlag, showing, watch } from "../../cli/runCommand.ts"
 import { engineFlags, wantsEngine } from "../../direct/contact/flags.ts"
+import type { Engines } from "../../engines/Engines.ts"
 import type { Feature } from "../../Feature.ts"
 import { leaderFlags, runLeader } from "../../runtime/election/commands.ts"
-import type { Engines } from "../../runtime/engines/Engines.ts"
 import { memberArgument } from "../drain/commands.ts"
 
 const queries = () => import("./cli/groups.ts")

@@ -7,9 +7,9 @@ import type { Layer } from "effect"
 
 import type { AgentFailed } from "../../AgentFailed.ts"
 import { enginesWithGroups } from "../../engines/builtIn.ts"
+import { engineKindsOf } from "../../engines/Engines.ts"
 import { defineFeature } from "../../Feature.ts"
-import type { ClusterServices } from "../../runtime/cluster/startCluster.ts"
-import { engineKindsOf } from "../../runtime/engines/Engines.ts"
+import type { ClusterServices } from "../../peers/PeerNetwork.ts"
 import {
   engineCommand,
   groupLeaderCommand,

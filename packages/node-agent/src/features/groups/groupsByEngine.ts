@@ -1,8 +1,8 @@
 /** Sorts the observed groups by the engine that runs them. */
-import type { GroupsSeen } from "../../runtime/engines/core/chooseReadings.ts"
-import type { GroupView, ReplicaView } from "../../runtime/engines/groups/core/groupView.ts"
-import { replicaKey } from "../../runtime/engines/groups/core/replicaHealth.ts"
-import { groupsReading, replicasById } from "../../runtime/engines/groups/groupsReading.ts"
+import type { GroupsSeen } from "../../engines/core/chooseReadings.ts"
+import type { GroupView, ReplicaView } from "../../engines/groups/core/groupView.ts"
+import { replicaKey } from "../../engines/groups/core/replicaHealth.ts"
+import { groupsReading, replicasById } from "../../engines/groups/groupsReading.ts"
 import type { ClusterView } from "./core/clusterView.ts"
 
 /** The groups by engine. `engines` are those beside this agent; the view's first observation is this agent's. */

@@ -4,8 +4,8 @@ import { PlacementDecision } from "@coterie/locality"
 import { Schema } from "effect"
 
 import { missing } from "../../api/responses.ts"
+import { DomainLoss, replicaFields } from "../../engines/responses.ts"
 import { leaderAddress } from "../../runtime/election/responses.ts"
-import { DomainLoss, replicaFields } from "../../runtime/engines/responses.ts"
 import { LeaderChange } from "./history/LeaderChange.ts"
 
 /** One replica of a group. */

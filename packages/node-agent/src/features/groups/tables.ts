@@ -1,7 +1,7 @@
 /** Offers the engine's groups as tables for `coterie sql`. */
 import { EngineMember, MemberSilence } from "@coterie/election"
 
-import type { Engines } from "../../runtime/engines/Engines.ts"
+import type { Engines } from "../../engines/Engines.ts"
 import { askForRows } from "../../tables/askForRows.ts"
 import { defineTable, type FeatureTables } from "../../tables/Table.ts"
 import { GroupsApi, storeApi } from "./api.ts"

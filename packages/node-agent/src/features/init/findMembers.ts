@@ -9,7 +9,7 @@ import { type Contact, explainProblem, inTime } from "../../direct/contact/Conta
 import { urlOf } from "../../direct/contact/core/target.ts"
 import type { NodeSurvey } from "../../direct/survey/NodeSurvey.ts"
 import { surveyNodes } from "../../direct/survey/surveyGroups.ts"
-import type { EngineNodes, EngineProblem, EngineSession } from "../../runtime/engines/EngineSession.ts"
+import type { EngineNodes, EngineProblem, EngineSession } from "../../engines/EngineSession.ts"
 import type { Member } from "./core/agentPlaces.ts"
 
 /** The host without the brackets of an IPv6 address. */

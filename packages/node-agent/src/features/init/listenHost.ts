@@ -3,7 +3,7 @@ import { isIP } from "node:net"
 
 import { Effect } from "effect"
 
-import { hasOnlyIpv6 } from "../../runtime/hasOnlyIpv6.ts"
+import { hasOnlyIpv6 } from "../../system/hasOnlyIpv6.ts"
 import type { AgentPlace } from "./core/agentPlaces.ts"
 import { bare, isLocal } from "./findMembers.ts"
 

@@ -5,7 +5,7 @@ import { basename, isAbsolute } from "node:path"
 import { Effect } from "effect"
 
 import type { CliFailure } from "../../cli/exit.ts"
-import type { EngineAddress } from "../../runtime/engines/EngineAddress.ts"
+import type { EngineAddress } from "../../engines/EngineAddress.ts"
 import { usage } from "./checkInput.ts"
 
 export const accountName = "coterie"

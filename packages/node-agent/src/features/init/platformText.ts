@@ -2,7 +2,7 @@
 import { isIPv6 } from "node:net"
 import { join } from "node:path"
 
-import type { EngineAddress, TlsFiles } from "../../runtime/engines/EngineAddress.ts"
+import type { EngineAddress, TlsFiles } from "../../engines/EngineAddress.ts"
 import { commonLines, membershipLines, quoted } from "./configText.ts"
 import { bare, isLocal } from "./findMembers.ts"
 import type { ListeningPlace } from "./listenHost.ts"

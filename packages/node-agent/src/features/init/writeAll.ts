@@ -7,7 +7,7 @@ import { makeFolder } from "@coterie/membership/internal/replaceFile"
 import { Effect } from "effect"
 
 import { CliFailure, exitCode, refusedError } from "../../cli/exit.ts"
-import { writeSynced } from "../../cli/writeSynced.ts"
+import { writeSynced } from "../../system/writeSynced.ts"
 
 /** A file that must not exist yet. */
 export interface NewFile {

@@ -23,10 +23,10 @@ import {
 
 import { CliFailure, exitCode, usageError } from "../../cli/exit.ts"
 import { Timeout } from "../../cli/options.ts"
-import { plainLogger } from "../../cli/print/plainLogger.ts"
 import { type StopReason, StopSignal } from "../../cli/StopSignal.ts"
 import type { LeadFlags } from "./flags.ts"
 import { leadSettings } from "./leadSettings.ts"
+import { plainLogger } from "./plainLogger.ts"
 import { type ScheduledRun, scheduledRun } from "./scheduledRun.ts"
 import { routeSignals } from "./signals.ts"
 import { failWithoutStore, watchForHolder } from "./skipIfHeld.ts"

@@ -7,7 +7,7 @@ import { isKubernetes, openStore } from "@coterie/election/internal/openStore"
 import { Cause, Context, Effect, Layer, Option, Predicate, Schema } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"
-import { openStateFolder } from "../../runtime/stateFolder.ts"
+import { openStateFolder } from "../../config/files/stateFolder.ts"
 import { addressProblem, type LeaseConfig, storeOf } from "./config.ts"
 
 /** Several clusters may share a store. Kubernetes allows no slash in a name. */

@@ -17,7 +17,7 @@ import {
   withDefault
 } from "../../config/configValues.ts"
 import type { ConfigWith } from "../../config/runtimeConfig.ts"
-import type { ClusterServices } from "../../runtime/cluster/startCluster.ts"
+import type { ClusterServices } from "../../peers/PeerNetwork.ts"
 
 /** The shortest secret that `UdpEchoProbe` takes. */
 export const probeKeyLengthMin = 16

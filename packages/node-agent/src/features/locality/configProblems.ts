@@ -2,7 +2,7 @@
 import { Redacted, type Schema } from "effect"
 
 import { issueAt } from "../../config/configValues.ts"
-import type { Engines } from "../../runtime/engines/Engines.ts"
+import type { Engines } from "../../engines/Engines.ts"
 import { type LocalityConfig, probeKeyLengthMin } from "./config.ts"
 
 type Rule = (config: LocalityConfig, kinds: Engines["Service"]) => ReadonlyArray<Schema.FilterIssue>

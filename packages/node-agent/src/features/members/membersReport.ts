@@ -2,9 +2,9 @@ import { Membership, monotonicMillis, Reachability, type Swim } from "@coterie/m
 import { Duration, Effect } from "effect"
 
 import { asOf } from "../../api/responses.ts"
-import { serverLabel } from "../../runtime/cluster/core/labels.ts"
-import { drainingLabel, versionLabel } from "../../runtime/cluster/memberLabels.ts"
-import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
+import { serverLabel } from "../../core/labels.ts"
+import { drainingLabel, versionLabel } from "../../peers/memberLabels.ts"
+import { PeerNetwork } from "../../peers/PeerNetwork.ts"
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
 import { AgentEvent } from "../../runtime/events/AgentEvent.ts"
 import { EventLog } from "../../runtime/events/EventLog.ts"

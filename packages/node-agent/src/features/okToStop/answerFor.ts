@@ -1,10 +1,10 @@
 /** The answer of `ok-to-stop`, with and without agents. */
 import { Effect } from "effect"
 
-import { answerStop, type Selection, selectionOf } from "../../runtime/engines/core/answerStop.ts"
-import type { NamedReading } from "../../runtime/engines/core/chooseReadings.ts"
-import { joinHosts } from "../../runtime/engines/core/hosts.ts"
-import { resolveNames } from "../../runtime/engines/resolveHosts.ts"
+import { answerStop, type Selection, selectionOf } from "../../engines/core/answerStop.ts"
+import type { NamedReading } from "../../engines/core/chooseReadings.ts"
+import { joinHosts } from "../../engines/core/hosts.ts"
+import { resolveNames } from "../../engines/resolveHosts.ts"
 
 /**
  * A node's name may also be that of a host or a zone, as for `check --without`. The operator may call a host by a name

@@ -4,13 +4,13 @@ import { Duration, Effect, Option, Result } from "effect"
 
 import { ask, orEngine } from "../../cli/client/askAgent.ts"
 import { CliFailure, exitCode } from "../../cli/exit.ts"
-import { describeStop } from "../../cli/print/describeStop.ts"
 import { printReport } from "../../cli/print/output.ts"
 import { makeProgressLine } from "../../cli/print/progressLine.ts"
 import { printable } from "../../cli/print/table.ts"
 import { type EngineFlags, wantsEngine } from "../../direct/contact/flags.ts"
+import type { Selection } from "../../engines/core/answerStop.ts"
 import type { Feature } from "../../Feature.ts"
-import type { Selection } from "../../runtime/engines/core/answerStop.ts"
+import { describeStop } from "../check/describeStop.ts"
 import { OkToStopApi, OkToStopReport } from "./api.ts"
 
 /** The agent's reading is renewed no sooner. */

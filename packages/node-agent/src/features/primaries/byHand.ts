@@ -4,8 +4,8 @@ import { fewOf } from "@coterie/election/rules"
 import { Effect, Result, Schedule } from "effect"
 
 import { EngineUnavailable, MutationRefused, TargetUnfit, TransferConflict } from "../../api/problems.ts"
-import { namesOf } from "../../runtime/engines/core/agentsBeside.ts"
-import type { EnginePrimaries, NotPromoted, PrimaryGroup } from "../../runtime/engines/EnginePrimaries.ts"
+import { namesOf } from "../../engines/core/agentsBeside.ts"
+import type { EnginePrimaries, NotPromoted, PrimaryGroup } from "../../engines/EnginePrimaries.ts"
 import type { FailoverRefusal, Primaries } from "../groups/Primaries.ts"
 import type { Failovers } from "./makeFailovers.ts"
 

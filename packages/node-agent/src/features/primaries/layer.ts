@@ -1,6 +1,6 @@
 import { Effect, Layer, Ref } from "effect"
 
-import { Engines } from "../../runtime/engines/Engines.ts"
+import { Engines } from "../../engines/Engines.ts"
 import { type OpenEngine, OpenEngines } from "../../runtime/engines/OpenEngines.ts"
 import { Groups } from "../groups/Groups.ts"
 import type { PrimariesConfig } from "./config.ts"

@@ -2,9 +2,9 @@
 import { monotonicMillis } from "@coterie/membership"
 import { Effect, Metric, Semaphore } from "effect"
 
-import { whyNoHandover } from "../../runtime/engines/core/mayLead.ts"
-import { EngineHealth } from "../../runtime/engines/EngineHealth.ts"
-import { type EnginePrimaries, NotPromoted, type PrimaryGroup } from "../../runtime/engines/EnginePrimaries.ts"
+import { whyNoHandover } from "../../engines/core/mayLead.ts"
+import { EngineHealth } from "../../engines/EngineHealth.ts"
+import { type EnginePrimaries, NotPromoted, type PrimaryGroup } from "../../engines/EnginePrimaries.ts"
 import { Turns } from "../drain/Turns.ts"
 import { Groups } from "../groups/Groups.ts"
 import type { LeaderCause } from "../groups/history/LeaderChange.ts"

@@ -6,14 +6,14 @@ import { applyRules } from "@coterie/election/rules"
 import { monotonicMillis } from "@coterie/membership"
 import { Duration, Effect, Metric, Schedule } from "effect"
 
-import { AgentElection } from "../../runtime/election/AgentElection.ts"
 import type {
   EnginePrimaries,
   PendingFailover,
   PrimariesHost,
   PrimariesReading,
   WantedFailover
-} from "../../runtime/engines/EnginePrimaries.ts"
+} from "../../engines/EnginePrimaries.ts"
+import { AgentElection } from "../../runtime/election/AgentElection.ts"
 import { Overrides } from "../drain/Overrides.ts"
 import { Turns } from "../drain/Turns.ts"
 import { afterFailure, noFailures, placementHold } from "./core/placementHold.ts"

@@ -2,7 +2,7 @@
 import { monotonicMillis } from "@coterie/membership"
 import { Effect } from "effect"
 
-import type { SeenFailover } from "../../runtime/engines/EnginePrimaries.ts"
+import type { SeenFailover } from "../../engines/EnginePrimaries.ts"
 import { EventLog } from "../../runtime/events/EventLog.ts"
 import { causeOf, explainCause } from "../groups/core/leaderChanges.ts"
 import { Groups } from "../groups/Groups.ts"

@@ -17,7 +17,7 @@ import {
 } from "../../config/configValues.ts"
 import type { ConfigWith } from "../../config/runtimeConfig.ts"
 import { enginesOf } from "../../config/sections/backendSchema.ts"
-import type { Engines } from "../../runtime/engines/Engines.ts"
+import type { Engines } from "../../engines/Engines.ts"
 import { flagProblem } from "./core/flags.ts"
 import { portPairs } from "./core/ports.ts"
 

@@ -19,9 +19,9 @@ import { promisify } from "node:util"
 import { replaceFile } from "@coterie/membership/internal/replaceFile"
 import { Effect } from "effect"
 
-import { messageOf } from "../../runtime/engines/attempt.ts"
-import type { TlsListener } from "../../runtime/engines/EngineHosting.ts"
-import { Refused, tryTo } from "../../runtime/replicaFailure.ts"
+import type { TlsListener } from "../../engines/EngineHosting.ts"
+import { Refused, tryTo } from "../../hosting/replicaFailure.ts"
+import { messageOf } from "../../system/attempt.ts"
 
 const libraries = ["/lib", "/lib64", "/usr/lib", "/usr/lib64", "/usr/local/lib", "/etc/ld.so.cache"]
 const namesAndTimes = ["/etc/hosts", "/etc/nsswitch.conf", "/etc/resolv.conf", "/etc/localtime", "/usr/share/zoneinfo"]

@@ -4,7 +4,7 @@ import { join } from "node:path"
 
 import { Effect, Fiber } from "effect"
 
-import type { CountedSize } from "../../runtime/engines/EngineHosting.ts"
+import type { CountedSize } from "../../engines/EngineHosting.ts"
 import { silenceGraceMillis } from "./core/excess.ts"
 import { isAlive } from "./processes.ts"
 import type { HostParts, ReplicaHome } from "./replicaHome.ts"

@@ -13,7 +13,7 @@ import { join } from "node:path"
 import { monotonicMillis } from "@coterie/membership"
 import { Clock, Duration, Effect, Schedule } from "effect"
 
-import { tryTo } from "../../runtime/replicaFailure.ts"
+import { tryTo } from "../../hosting/replicaFailure.ts"
 
 const jumpMillisMin = Duration.toMillis("10 minutes")
 

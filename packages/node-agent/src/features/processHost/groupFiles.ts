@@ -11,7 +11,7 @@ import { join } from "node:path"
 
 import { Effect, Schema, Semaphore } from "effect"
 
-import { warnOf } from "../../runtime/replicaFailure.ts"
+import { warnOf } from "../../hosting/replicaFailure.ts"
 import { flagsFor } from "./core/flags.ts"
 import { readJson, writeJson } from "./jsonFile.ts"
 import { profileNameOf, type Profiles } from "./profiles.ts"

@@ -4,9 +4,9 @@ import { readFile } from "node:fs/promises"
 import { replaceFile } from "@coterie/membership/internal/replaceFile"
 import { Effect, type Schema } from "effect"
 
-import { ifMissing } from "../../runtime/engines/attempt.ts"
-import { DataDamaged, type ReplicaFailure, tryTo } from "../../runtime/replicaFailure.ts"
-import { decodeStored } from "../../runtime/storedJson.ts"
+import { DataDamaged, type ReplicaFailure, tryTo } from "../../hosting/replicaFailure.ts"
+import { ifMissing } from "../../system/attempt.ts"
+import { decodeStored } from "../../system/storedJson.ts"
 
 /** Undefined if the file does not exist. `remedy` is only for a damaged file: one that cannot be read may be intact. */
 export const readJson = <A>(

@@ -6,8 +6,8 @@ import { pipeline } from "node:stream/promises"
 
 import { Effect } from "effect"
 
-import { ifMissing } from "../../runtime/engines/attempt.ts"
-import { type ReplicaFailure, tryTo } from "../../runtime/replicaFailure.ts"
+import { type ReplicaFailure, tryTo } from "../../hosting/replicaFailure.ts"
+import { ifMissing } from "../../system/attempt.ts"
 
 const logBytesMax = 8 * 2 ** 20
 

@@ -5,9 +5,9 @@ import { join } from "node:path"
 
 import type { Effect } from "effect"
 
-import { blockBytes } from "../../runtime/blockBytes.ts"
-import { ifMissing } from "../../runtime/engines/attempt.ts"
-import { type ReplicaFailure, tryTo } from "../../runtime/replicaFailure.ts"
+import { type ReplicaFailure, tryTo } from "../../hosting/replicaFailure.ts"
+import { ifMissing } from "../../system/attempt.ts"
+import { blockBytes } from "../../system/blockBytes.ts"
 
 export interface Disk {
   readonly totalBytes: number

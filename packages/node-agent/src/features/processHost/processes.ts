@@ -10,8 +10,8 @@ import { promisify } from "node:util"
 
 import { Effect, Schema } from "effect"
 
-import { codeOf, ifMissing } from "../../runtime/engines/attempt.ts"
-import { Failed, Refused, type ReplicaFailure, tryTo } from "../../runtime/replicaFailure.ts"
+import { Failed, Refused, type ReplicaFailure, tryTo } from "../../hosting/replicaFailure.ts"
+import { codeOf, ifMissing } from "../../system/attempt.ts"
 import { probeScript, refusesWrites } from "./directory/writeProbe.ts"
 
 /** `birth` says when the process began, and in which boot of the machine. */

@@ -5,7 +5,7 @@ import { Effect } from "effect"
 import { ownAddress } from "../../config/ownAddress.ts"
 import { enginesOf } from "../../config/sections/backendSchema.ts"
 import { hostOf } from "../../core/hostOf.ts"
-import type { Engines } from "../../runtime/engines/Engines.ts"
+import type { Engines } from "../../engines/Engines.ts"
 import { type HostConfig, profilesOf } from "./config.ts"
 import { clientCaPathIn, seesOtherGroups } from "./tenancy.ts"
 

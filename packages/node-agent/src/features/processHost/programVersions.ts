@@ -4,7 +4,7 @@ import { execFile } from "node:child_process"
 import { Cache, Effect, Exit } from "effect"
 
 import { environment } from "../../cli/process/environment.ts"
-import type { EngineProcesses } from "../../runtime/engines/EngineHosting.ts"
+import type { EngineProcesses } from "../../engines/EngineHosting.ts"
 
 /** Undefined if it cannot be read. */
 export const readVersion = ({ versions }: EngineProcesses, program: string) =>

@@ -9,8 +9,8 @@ import { unescape } from "node:querystring"
 import { makeFolder, syncFolder } from "@coterie/membership/internal/replaceFile"
 import { Clock, Duration, Effect } from "effect"
 
-import { ifMissing } from "../../runtime/engines/attempt.ts"
-import { tryTo } from "../../runtime/replicaFailure.ts"
+import { tryTo } from "../../hosting/replicaFailure.ts"
+import { ifMissing } from "../../system/attempt.ts"
 import type { HostKeys } from "./config.ts"
 import { diskOf } from "./measure.ts"
 

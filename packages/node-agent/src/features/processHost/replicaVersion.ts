@@ -2,7 +2,7 @@
 import { Effect } from "effect"
 
 import { seriesOf } from "../../core/releases.ts"
-import { Refused } from "../../runtime/replicaFailure.ts"
+import { Refused } from "../../hosting/replicaFailure.ts"
 import { versionProblem } from "./core/versionProblem.ts"
 import { profileNameOf, type Runnable } from "./profiles.ts"
 import { readVersion } from "./programVersions.ts"

@@ -5,8 +5,8 @@ import { resolve } from "node:path"
 
 import { Effect } from "effect"
 
-import type { EngineProcesses } from "../../runtime/engines/EngineHosting.ts"
-import { type ReplicaFailure, tryTo } from "../../runtime/replicaFailure.ts"
+import type { EngineProcesses } from "../../engines/EngineHosting.ts"
+import { type ReplicaFailure, tryTo } from "../../hosting/replicaFailure.ts"
 
 /** `directory` is the replica's, in which its process runs. */
 export const startFiles = (engine: EngineProcesses, directory: string, flags: ReadonlyArray<string>) => {

@@ -27,7 +27,7 @@
 import { monotonicMillis } from "@coterie/membership"
 import { Clock, Effect, Exit, Fiber, Semaphore } from "effect"
 
-import { DataDamaged, Failed, failureFrom, Refused, type ReplicaFailure } from "../../runtime/replicaFailure.ts"
+import { DataDamaged, Failed, failureFrom, Refused, type ReplicaFailure } from "../../hosting/replicaFailure.ts"
 import { errorIn } from "./core/errorIn.ts"
 import {
   afterFailure,

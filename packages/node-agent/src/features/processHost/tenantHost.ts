@@ -4,7 +4,7 @@ import { readFile } from "node:fs/promises"
 import type { ReplicaHost } from "@coterie/rebalancer"
 import { Effect } from "effect"
 
-import { Refused, type ReplicaFailure } from "../../runtime/replicaFailure.ts"
+import { Refused, type ReplicaFailure } from "../../hosting/replicaFailure.ts"
 import type { GroupFiles } from "./groupFiles.ts"
 import type { Hosted, HostedReplicas } from "./hostedReplicas.ts"
 import { isAlive, memoryOf } from "./processes.ts"

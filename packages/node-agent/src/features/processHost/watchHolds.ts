@@ -7,7 +7,7 @@ import { join } from "node:path"
 import { monotonicMillis } from "@coterie/membership"
 import { Effect } from "effect"
 
-import type { EngineProcesses } from "../../runtime/engines/EngineHosting.ts"
+import type { EngineProcesses } from "../../engines/EngineHosting.ts"
 import { afterCount, type Excess } from "./core/excess.ts"
 import { whyWaiting } from "./core/fullDisk.ts"
 import type { DatabaseSize } from "./databaseSize.ts"

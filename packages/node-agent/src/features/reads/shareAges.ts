@@ -2,8 +2,8 @@
 import { Membership, monotonicMillis, PeerCall } from "@coterie/membership"
 import { Duration, Effect, Schema } from "effect"
 
-import { PeerNetwork } from "../../runtime/cluster/PeerNetwork.ts"
-import { gather } from "../../runtime/peers/gather.ts"
+import { gather } from "../../peers/gather.ts"
+import { PeerNetwork } from "../../peers/PeerNetwork.ts"
 import type { ReadReplicaAges } from "../groups/Groups.ts"
 import type { TrackedGroups } from "./trackGroups.ts"
 

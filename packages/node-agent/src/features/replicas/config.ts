@@ -4,7 +4,7 @@ import { Schema } from "effect"
 import { durationBetween, issueAt, oneOf, percentUpTo, withDefault } from "../../config/configValues.ts"
 import type { ConfigWith } from "../../config/runtimeConfig.ts"
 import { enginesOf } from "../../config/sections/backendSchema.ts"
-import type { Engines } from "../../runtime/engines/Engines.ts"
+import type { Engines } from "../../engines/Engines.ts"
 
 const movesMessage = { message: "expected a whole number from 1 to 100" }
 

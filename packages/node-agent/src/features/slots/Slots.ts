@@ -4,12 +4,12 @@ import { Context, type Effect } from "effect"
 import type { ClusterUnreachable, Precheck, ValkeyCluster, ValkeyFailover } from "../../engines/valkey/driver/valkey.ts"
 import type { Marks } from "../../engines/valkey/health/core/clusterTable.ts"
 import type { Shard } from "../../engines/valkey/health/core/topology.ts"
-import type { ServerWatch } from "../../engines/valkey/health/watchServers.ts"
 import type { Balancer, BalanceSettings } from "../rebalancer/Balancer.ts"
 import type { SlotPlans } from "./balance/slotPlans.ts"
 import type { SlotProblems } from "./balance/slotProblems.ts"
 import type { SlotWaits } from "./balance/slotWaits.ts"
 import type { Drains } from "./core/shardDrains.ts"
+import type { ServerWatch } from "./watchServers.ts"
 
 /** Provided only with a backend of kind `valkey`. */
 export class Slots extends Context.Service<

@@ -4,7 +4,7 @@ import { Effect, Layer, Option } from "effect"
 
 import { NotThere } from "../../api/problems.ts"
 import { serve, serveNotThere } from "../../api/Routes.ts"
-import { noServer, serverLabel } from "../../runtime/cluster/core/labels.ts"
+import { noServer, serverLabel } from "../../core/labels.ts"
 import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
 import { pinOfSlot } from "../drain/core/pins.ts"
 import { unpin } from "../drain/decide.ts"

@@ -1,11 +1,11 @@
 /** The tables of all features, and what they add to `SHOW RANGES` and `SHOW ROUTING`. */
 import { Effect, Result, Schema } from "effect"
 
+import { tableOf } from "../../core/featureTable.ts"
 import type { Feature } from "../../Feature.ts"
-import { tableOf } from "../../featureTable.ts"
 import { eventKindsOf } from "../../runtime/events/AgentEvent.ts"
-import { runtimeTables } from "../../runtime/tables.ts"
 import { defineTable, type Range, type Route, type RowSource, type Table } from "../../tables/Table.ts"
+import { runtimeTables } from "./runtimeTables.ts"
 
 /** What the console can read. */
 export interface Catalog {

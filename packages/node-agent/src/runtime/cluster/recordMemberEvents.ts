@@ -2,9 +2,9 @@
 import type { Member, Membership, PeerRefusal, Swim, SwimNotice } from "@coterie/membership"
 import { Effect, Stream } from "effect"
 
+import { isDraining, versionLabel } from "../../peers/memberLabels.ts"
 import type { EventLog } from "../events/EventLog.ts"
 import { isMemberNews, nothingSaid, type Said } from "./core/memberEvents.ts"
-import { isDraining, versionLabel } from "./memberLabels.ts"
 
 /** Records changes of members and notices of SWIM until the scope closes. */
 export const watchMembers = Effect.fnUntraced(function* (

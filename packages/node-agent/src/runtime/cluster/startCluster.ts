@@ -1,12 +1,9 @@
 /** Starts the cluster services: membership, heartbeats and calls between peers. */
 import {
   HeartbeatMembership,
-  type Heartbeats,
   type HeartbeatTransport,
   makeOwnKeyring,
-  type Membership,
   type OwnKeyring,
-  type PeerCalls,
   StaticMembership,
   type Swim,
   type SwimTransport
@@ -15,18 +12,16 @@ import { HttpListener, type HttpSeal, HttpTransport, makeHttpSeal } from "@coter
 import { Context, Effect, Layer } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"
+import { openStateFolder } from "../../config/files/stateFolder.ts"
 import { ownAddress } from "../../config/ownAddress.ts"
 import { arePeersProven } from "../../config/peerTrust.ts"
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { manyVotersNotice } from "../../config/voters.ts"
-import { listCall } from "../agents/spreadList.ts"
-import { endedCallName } from "../peers/endedCallName.ts"
-import { openStateFolder } from "../stateFolder.ts"
+import { listCall } from "../../peers/agents/spreadList.ts"
+import { endedCallName } from "../../peers/endedCallName.ts"
+import type { ClusterServices } from "../../peers/PeerNetwork.ts"
 import { openKeys } from "./openKeys.ts"
 import { buildSwim } from "./startSwim.ts"
-
-/** The services that a layer given in code may depend on. */
-export type ClusterServices = Membership | Heartbeats | PeerCalls
 
 /** Transports given in code, in place of `peer.listen`. */
 export interface GivenTransports {

@@ -15,12 +15,12 @@ import { UdpTransport } from "@coterie/membership/transport/udp"
 import { Context, Effect, Layer } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"
+import { openStateFolder } from "../../config/files/stateFolder.ts"
 import { ownAddress } from "../../config/ownAddress.ts"
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { seedsOf } from "../../config/sections/swimSeeds.ts"
 import { votersOf } from "../../config/voters.ts"
-import { openStateFolder } from "../stateFolder.ts"
-import { memberLabels } from "./memberLabels.ts"
+import { memberLabels } from "../../peers/memberLabels.ts"
 import { openKeys } from "./openKeys.ts"
 
 /** Starts SWIM; with a transport given, nothing is opened on `peer.listen`. */

@@ -4,16 +4,16 @@ import { Membership, PeerCall } from "@coterie/membership"
 import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { Array as Arr, Clock, Effect, Redacted, Schema } from "effect"
 
+import { certificatesIn, chainOf } from "../../config/files/certificates.ts"
+import { FilesInUse, type FollowedFiles } from "../../config/files/FilesInUse.ts"
 import { plainLines } from "../../config/files/readArmoured.ts"
 import { readSecret } from "../../config/files/readSecret.ts"
 import type { Login } from "../../config/sections/engineKeys.ts"
-import { PeerNetwork } from "../cluster/PeerNetwork.ts"
+import { gather, livingAgents } from "../../peers/gather.ts"
+import { PeerNetwork } from "../../peers/PeerNetwork.ts"
 import { OpenEngines } from "../engines/OpenEngines.ts"
-import { gather, livingAgents } from "../peers/gather.ts"
 import { Status } from "../status/Status.ts"
-import { certificatesIn, chainOf } from "./certificates.ts"
 import { type CredentialFacts, credentialRules } from "./core/rules.ts"
-import { FilesInUse, type FollowedFiles } from "./FilesInUse.ts"
 
 const credentialsCall = PeerCall.make({
   name: "agents.credentials",

@@ -3,7 +3,7 @@ import { Context, type Effect, type Layer, type Scope } from "effect"
 
 import type { AgentFailed } from "../../AgentFailed.ts"
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
-import type { ClusterServices } from "../cluster/startCluster.ts"
+import type { ClusterServices } from "../../peers/PeerNetwork.ts"
 import type { StateDisks } from "./stateDisks.ts"
 
 /** A value of `election.strategy`. */

@@ -6,9 +6,9 @@ import { Election, LeadershipLost } from "@coterie/election"
 import { Context, Deferred, Effect, Exit, Layer, Scope, Stream, SubscriptionRef } from "effect"
 
 import type { AgentFailed } from "../../AgentFailed.ts"
-import { type OwnList, termFloor } from "../agents/core/ownList.ts"
-import type { KeptAgents } from "../agents/keepList.ts"
-import type { ClusterServices } from "../cluster/startCluster.ts"
+import { type OwnList, termFloor } from "../../peers/agents/core/ownList.ts"
+import type { KeptAgents } from "../../peers/agents/keepList.ts"
+import type { ClusterServices } from "../../peers/PeerNetwork.ts"
 
 /** One time as a voter, or as a follower of one list. */
 interface Role {

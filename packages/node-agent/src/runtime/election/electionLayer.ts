@@ -5,7 +5,7 @@ import { Context, Duration, Effect, Layer, Stream } from "effect"
 
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { hasVote, noVoteNotice } from "../../config/voters.ts"
-import { PeerNetwork } from "../cluster/PeerNetwork.ts"
+import { PeerNetwork } from "../../peers/PeerNetwork.ts"
 import { withholdLeadership } from "../drain.ts"
 import { EventLog } from "../events/EventLog.ts"
 import { AgentElection, type ElectionStrategy } from "./AgentElection.ts"

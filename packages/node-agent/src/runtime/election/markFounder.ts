@@ -2,7 +2,7 @@
 import { Election } from "@coterie/election"
 import { Effect, Layer, Schedule } from "effect"
 
-import type { KeptAgents } from "../agents/keepList.ts"
+import type { KeptAgents } from "../../peers/agents/keepList.ts"
 
 /** Watches the election until this agent has lent its vote to a leader, or uses a stored list. */
 export const markFounder = (agents: KeptAgents): Layer.Layer<never, never, Election> =>

@@ -3,7 +3,7 @@ import { monotonicMillis } from "@coterie/membership"
 import { Duration, Effect, Stream } from "effect"
 
 import { electsByStore, hasVote } from "../../config/voters.ts"
-import { PeerNetwork } from "../cluster/PeerNetwork.ts"
+import { PeerNetwork } from "../../peers/PeerNetwork.ts"
 import { AgentElection } from "./AgentElection.ts"
 import { electionMillis, type NoLeader } from "./core/leaderless.ts"
 import { quorumNow } from "./quorumNow.ts"

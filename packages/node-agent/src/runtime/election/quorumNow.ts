@@ -4,7 +4,7 @@ import { Membership } from "@coterie/membership"
 import { Effect } from "effect"
 
 import { electsByStore, votersOf } from "../../config/voters.ts"
-import { PeerNetwork } from "../cluster/PeerNetwork.ts"
+import { PeerNetwork } from "../../peers/PeerNetwork.ts"
 
 /**
  * How many voters of the agents' election are alive, and how many it needs. One that is dead or has left doesn't count,

@@ -3,7 +3,7 @@ import { askLeader } from "@coterie/election"
 import type { PeerCall } from "@coterie/membership"
 import { Effect } from "effect"
 
-import { PeerNetwork } from "../cluster/PeerNetwork.ts"
+import { PeerNetwork } from "../../peers/PeerNetwork.ts"
 import { AgentElection } from "./AgentElection.ts"
 
 /**

@@ -3,14 +3,14 @@ import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { Effect, Exit, Scope } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"
+import { checkTlsFiles } from "../../config/files/certificates.ts"
+import type { FileSet } from "../../config/files/FilesInUse.ts"
+import { readFiles, watchFiles } from "../../config/files/followFiles.ts"
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import type { EngineAt } from "../../config/sections/backendSchema.ts"
-import { checkTlsFiles } from "../credentials/certificates.ts"
-import type { FileSet } from "../credentials/FilesInUse.ts"
-import { readFiles, watchFiles } from "../credentials/followFiles.ts"
+import { type EngineLogin, loadedTexts } from "../../engines/credentials.ts"
 import { onReload } from "../reload/Reloader.ts"
 import { isWithin } from "../reload/settings.ts"
-import { type EngineLogin, loadedTexts } from "./credentials.ts"
 
 /** How long a replaced driver stays open for the calls that it has begun. A transfer may take a minute. */
 const lingerTime = "70 seconds"

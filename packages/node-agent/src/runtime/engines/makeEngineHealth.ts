@@ -5,14 +5,20 @@ import { type CallFailed, type Member, Membership, monotonicMillis } from "@cote
 import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
 import { Effect, Hash, Latch } from "effect"
 
-import { noServer, serverLabel } from "../cluster/core/labels.ts"
-import { gather, livingAgents } from "../peers/gather.ts"
+import { noServer, serverLabel } from "../../core/labels.ts"
+import { agentsBeside, withAgents } from "../../engines/core/agentsBeside.ts"
+import { chooseReadings, type ChosenReading, lendersFor, type NamedReading } from "../../engines/core/chooseReadings.ts"
+import { diagnose } from "../../engines/core/diagnose.ts"
+import type {
+  EngineHealth,
+  EngineReader,
+  EngineReport,
+  GroupsSource,
+  ReadingScope
+} from "../../engines/EngineHealth.ts"
+import { gather, livingAgents } from "../../peers/gather.ts"
 import { Status } from "../status/Status.ts"
-import { agentsBeside, withAgents } from "./core/agentsBeside.ts"
-import { chooseReadings, type ChosenReading, lendersFor, type NamedReading } from "./core/chooseReadings.ts"
-import { diagnose } from "./core/diagnose.ts"
 import { mergeReadings, unreachedMembers, withUncheckedMembers } from "./core/mergeReadings.ts"
-import type { EngineHealth, EngineReader, EngineReport, GroupsSource, ReadingScope } from "./EngineHealth.ts"
 import { type OpenEngine, OpenEngines } from "./OpenEngines.ts"
 import { makeReadChanges } from "./readChanges.ts"
 import { type Ages, shareAges } from "./shareAges.ts"

@@ -3,11 +3,11 @@ import type { EngineReading } from "@coterie/election"
 import { type Member, monotonicMillis } from "@coterie/membership"
 import { Duration, Effect, Random } from "effect"
 
-import { livingAgents } from "../peers/gather.ts"
-import type { GroupsSeen } from "./core/chooseReadings.ts"
-import { groupOfFinding } from "./core/groupOfFinding.ts"
+import type { GroupsSeen } from "../../engines/core/chooseReadings.ts"
+import { groupOfFinding } from "../../engines/core/groupOfFinding.ts"
+import type { EngineReader } from "../../engines/EngineHealth.ts"
+import { livingAgents } from "../../peers/gather.ts"
 import { inspectedElsewhere, inspectionAgeMillis, type Observed, withObserved } from "./core/inspectionAges.ts"
-import type { EngineReader } from "./EngineHealth.ts"
 import { readOne } from "./shareReadings.ts"
 
 /** A note must also end at the agents that leave the group to another. */

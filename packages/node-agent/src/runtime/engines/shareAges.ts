@@ -5,8 +5,8 @@
 import { Membership, PeerCall } from "@coterie/membership"
 import { Effect, Schema } from "effect"
 
-import { PeerNetwork } from "../cluster/PeerNetwork.ts"
-import { gather, livingAgents } from "../peers/gather.ts"
+import { gather, livingAgents } from "../../peers/gather.ts"
+import { PeerNetwork } from "../../peers/PeerNetwork.ts"
 
 /** In ms, by the key of each finding. A key may occur more than once. */
 const Ages = Schema.Array(Schema.Tuple([Schema.String, Schema.Finite]))

@@ -4,11 +4,11 @@ import { monotonicMillis, PeerCall } from "@coterie/membership"
 import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
 import { Cause, Duration, Effect, Schema, Semaphore } from "effect"
 
-import { PeerNetwork } from "../cluster/PeerNetwork.ts"
-import { type OwnReading, successesOf } from "./core/chooseReadings.ts"
-import type { EngineReader } from "./EngineHealth.ts"
-import { type EngineProblem, type EngineSession, usualInspectTimeout } from "./EngineSession.ts"
-import { onRunningTime } from "./runningTime.ts"
+import { type OwnReading, successesOf } from "../../engines/core/chooseReadings.ts"
+import type { EngineReader } from "../../engines/EngineHealth.ts"
+import { type EngineProblem, type EngineSession, usualInspectTimeout } from "../../engines/EngineSession.ts"
+import { onRunningTime } from "../../engines/runningTime.ts"
+import { PeerNetwork } from "../../peers/PeerNetwork.ts"
 
 /** Asks an agent for its own readings, which may be `maxAgeMs` old. */
 const readingsCall = PeerCall.make({

@@ -3,12 +3,12 @@ import type { Finding } from "@coterie/election"
 import { Membership } from "@coterie/membership"
 import { Duration, Effect, type Latch, Metric, Option } from "effect"
 
-import { CurrentConfig } from "../CurrentConfig.ts"
+import { CurrentConfig } from "../../config/CurrentConfig.ts"
+import { leavesVerdictOpen } from "../../engines/core/diagnose.ts"
+import { type EngineHealth, type EngineReport, findingsOf } from "../../engines/EngineHealth.ts"
 import type { Checked } from "../status/core/problemChanges.ts"
 import { Status } from "../status/Status.ts"
 import { type CheckState, confirmMillis, restMillis } from "./core/checkPace.ts"
-import { leavesVerdictOpen } from "./core/diagnose.ts"
-import { type EngineHealth, type EngineReport, findingsOf } from "./EngineHealth.ts"
 import { OpenEngines } from "./OpenEngines.ts"
 
 type Reports = ReadonlyArray<EngineReport>

@@ -9,8 +9,8 @@ import { HttpServerResponse } from "effect/http"
 
 import { serve, servePlain } from "../../api/Routes.ts"
 import { type DrainState, Health } from "../../Health.ts"
-import { isUnlisted } from "../agents/keepList.ts"
-import { PeerNetwork } from "../cluster/PeerNetwork.ts"
+import { isUnlisted } from "../../peers/agents/keepList.ts"
+import { PeerNetwork } from "../../peers/PeerNetwork.ts"
 import { HealthGroup } from "./api.ts"
 import type { Check, DrainReport, HealthReport } from "./responses.ts"
 

@@ -3,7 +3,7 @@ import { Effect, Fiber, Metric } from "effect"
 
 import { jsonAnswer } from "../../api/jsonAnswer.ts"
 import { serve, serveNotThere } from "../../api/Routes.ts"
-import { CurrentConfig } from "../CurrentConfig.ts"
+import { CurrentConfig } from "../../config/CurrentConfig.ts"
 import { EventLog } from "../events/EventLog.ts"
 import { reloadFailed } from "../status/core/rules.ts"
 import { Status } from "../status/Status.ts"

@@ -1,11 +1,11 @@
 /** Reloads in two phases: every part prepares, and only then does any of them change. */
 import { Effect, type FileSystem, Redacted, Semaphore } from "effect"
 
-import { configSchema } from "../../config/configSchema.ts"
 import { writtenValues } from "../../config/describeConfig.ts"
 import { type ConfigSources, readConfig } from "../../config/loadConfig.ts"
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import type { Feature } from "../../Feature.ts"
+import { configSchema } from "../configSchema.ts"
 import { reloadableKeys } from "./reloadableKeys.ts"
 import { type PrepareReload, type Reloader, ReloadFailed } from "./Reloader.ts"
 import { type Change, changesBetween, isWithin, type Settings, settingsOf } from "./settings.ts"

@@ -1,8 +1,8 @@
 /** Which keys a reload may change. */
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { enginesOf } from "../../config/sections/backendSchema.ts"
+import { tableOf } from "../../core/featureTable.ts"
 import type { Feature } from "../../Feature.ts"
-import { tableOf } from "../../featureTable.ts"
 
 /** Keys and whole sections: those of the runtime, of the features, and of the configured engines. */
 export const reloadableKeys = (

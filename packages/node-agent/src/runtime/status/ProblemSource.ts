@@ -2,8 +2,8 @@
 import type { Finding, Unchecked } from "@coterie/election"
 import { Effect } from "effect"
 
+import { bySentence } from "../../core/sentencesOf.ts"
 import { featureProblem } from "./core/rules.ts"
-import { bySentence } from "./core/sentencesOf.ts"
 import type { FindingSource } from "./FindingSource.ts"
 
 /** What a feature reports for the status. A sentence without a finding gets the code `feature.problem`. */

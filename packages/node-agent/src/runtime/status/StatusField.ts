@@ -1,7 +1,7 @@
 /** A feature's part of the status, as both the agent and the command line know it. */
 import type { Schema } from "effect"
 
-import { tableOf } from "../../featureTable.ts"
+import { tableOf } from "../../core/featureTable.ts"
 
 /** A field of `/v1/status`, and its line in `coterie status`. */
 export interface StatusField<S extends Schema.Codec<unknown, unknown> = Schema.Codec<unknown, unknown>> {

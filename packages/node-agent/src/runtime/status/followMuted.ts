@@ -1,12 +1,12 @@
 /** The codes of `diagnosis.ignore`, which a reload may change. */
 import { Effect } from "effect"
 
+import { CurrentConfig } from "../../config/CurrentConfig.ts"
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { enginesOf } from "../../config/sections/backendSchema.ts"
+import { mutable } from "../../engines/core/diagnose.ts"
+import { Engines } from "../../engines/Engines.ts"
 import type { Feature } from "../../Feature.ts"
-import { CurrentConfig } from "../CurrentConfig.ts"
-import { mutable } from "../engines/core/diagnose.ts"
-import { Engines } from "../engines/Engines.ts"
 import { onReload } from "../reload/Reloader.ts"
 import { unknownCodes } from "./knownRules.ts"
 import { describeMissing } from "./noteMissingCommands.ts"

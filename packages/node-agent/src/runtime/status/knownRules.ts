@@ -2,9 +2,9 @@
 import type { RuleInfo } from "@coterie/election/rules"
 import { Effect } from "effect"
 
-import { unreadableRule } from "../engines/core/rules/reading.ts"
-import { firstRules, lastRules } from "../engines/core/sharedRules.ts"
-import type { EngineKind } from "../engines/EngineKind.ts"
+import { unreadableRule } from "../../engines/core/rules/reading.ts"
+import { firstRules, lastRules } from "../../engines/core/sharedRules.ts"
+import type { EngineKind } from "../../engines/EngineKind.ts"
 import { runtimeRules } from "./core/rules.ts"
 
 /** A feature, as far as its findings are concerned. */

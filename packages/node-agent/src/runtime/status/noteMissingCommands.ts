@@ -2,8 +2,8 @@
 import type { Finding } from "@coterie/election"
 
 import { missingCommands } from "../../core/missingCommands.ts"
+import { sentenceOf } from "../../core/sentencesOf.ts"
 import type { Feature } from "../../Feature.ts"
-import { sentenceOf } from "./core/sentencesOf.ts"
 
 /**
  * Makes a function that names the feature of each command that a text recommends and these features lack. It returns ""

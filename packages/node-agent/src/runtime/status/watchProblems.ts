@@ -3,10 +3,10 @@ import type { Finding } from "@coterie/election"
 import { findingKey, resolve } from "@coterie/election/rules"
 import { Duration, Effect, Metric, Schedule } from "effect"
 
-import { CurrentConfig } from "../CurrentConfig.ts"
+import { CurrentConfig } from "../../config/CurrentConfig.ts"
+import { sentenceOf } from "../../core/sentencesOf.ts"
 import { EventLog } from "../events/EventLog.ts"
 import { applyCheck, type Checked, noProblems, type ProblemChanges } from "./core/problemChanges.ts"
-import { sentenceOf } from "./core/sentencesOf.ts"
 import { Status } from "./Status.ts"
 
 const problemCount = Metric.gauge("troubles", {

@@ -6,7 +6,7 @@ import { ReplicaHost } from "@coterie/rebalancer"
 import { assert, it } from "@effect/vitest"
 import { Context, Effect, Layer } from "effect"
 
-import { commandLine } from "../../../src/cli/commandLine.ts"
+import { commandLine } from "../../../src/commandLine/commandLine.ts"
 import { ApiServer } from "../../../src/compose.ts"
 import { newSwimKey } from "../../../src/config/sections/swimKey.ts"
 import { processHost } from "../../../src/features/processHost/feature.ts"

@@ -2,7 +2,7 @@
 import { assert, it } from "@effect/vitest"
 import { Clock, Effect, FiberSet } from "effect"
 
-import { DiskUnavailable } from "../../../src/runtime/replicaFailure.ts"
+import { DiskUnavailable } from "../../../src/hosting/replicaFailure.ts"
 import { makeFleet, quickly, three, until } from "./fleet.ts"
 import { storeOf } from "./memoryServices.ts"
 

@@ -10,7 +10,7 @@ import { withVirtualTime } from "@coterie/tools-engines"
 import { assert } from "@effect/vitest"
 import { Cause, Context, Effect, Exit, Layer, References, Runtime, Schedule, Scope } from "effect"
 
-import { commandLine } from "../../../src/cli/commandLine.ts"
+import { commandLine } from "../../../src/commandLine/commandLine.ts"
 import { ApiServer, makeAgent } from "../../../src/compose.ts"
 import { newSwimKey } from "../../../src/config/sections/swimKey.ts"
 import { decommission } from "../../../src/features/decommission/feature.ts"

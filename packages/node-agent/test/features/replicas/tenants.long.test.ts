@@ -5,7 +5,7 @@ import { readFileSync, rmSync, writeFileSync } from "node:fs"
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 
-import { commandLine } from "../../../src/cli/commandLine.ts"
+import { commandLine } from "../../../src/commandLine/commandLine.ts"
 import { init } from "../../../src/features/init/feature.ts"
 import { runCommand } from "../../cli/localityFleet.ts"
 import { tenantCa } from "../../support/tenantCa.ts"

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
 import { TestClock } from "effect/testing"
 
-import { drainingLabel, versionLabel } from "../../../src/runtime/cluster/memberLabels.ts"
+import { drainingLabel, versionLabel } from "../../../src/peers/memberLabels.ts"
 import { watchMembers } from "../../../src/runtime/cluster/recordMemberEvents.ts"
 import { makeEventLog } from "../../../src/runtime/events/EventLog.ts"
 import { eventLine } from "../../builtIn.ts"

@@ -3,7 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, References, Scope } from "effect"
 
 import { newSwimKey } from "../../../src/config/sections/swimKey.ts"
-import { PeerNetwork } from "../../../src/runtime/cluster/PeerNetwork.ts"
+import { PeerNetwork } from "../../../src/peers/PeerNetwork.ts"
 import { quorumNow } from "../../../src/runtime/election/quorumNow.ts"
 import { AgentServices } from "../../builtInAgent.ts"
 import { eventually, makeSwimFleet } from "../../swimFleet.ts"

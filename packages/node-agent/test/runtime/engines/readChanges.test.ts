@@ -2,7 +2,7 @@ import { assert, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"
 import { TestClock } from "effect/testing"
 
-import { versionLabel } from "../../../src/runtime/cluster/memberLabels.ts"
+import { versionLabel } from "../../../src/peers/memberLabels.ts"
 import { makeReadChanges } from "../../../src/runtime/engines/readChanges.ts"
 
 const names = Array.from({ length: 40 }, (_, index) => `t${index}`)

@@ -1,5 +1,5 @@
 /** A primary, two replicas and their witnesses. Replication and the witnesses' answers take no time, but cuts stop them. */
-import type { Lease } from "@coterie/election/-/src/strategies/lease/core/leaseContenderState.ts"
+import type { Lease } from "@coterie/election/-/src/stores/LeaseStore.ts"
 
 import type { Network } from "../../Network.ts"
 import type { Random } from "../../Random.ts"

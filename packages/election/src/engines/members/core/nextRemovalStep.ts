@@ -5,7 +5,7 @@
  * A dead member is removed first, and a live one last. One change is sent at a time, and its reported outcome is never
  * trusted: the next reading shows what happened.
  */
-import { quorumSize } from "../../../leadership/core/quorumSize.ts"
+import { quorumSize } from "../../../core/quorumSize.ts"
 import {
   findNewcomer,
   isHealthyVoter,

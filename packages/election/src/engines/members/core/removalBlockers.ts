@@ -4,7 +4,7 @@
  *
  * The engines' own checks are not enough: rqlite and NATS have none, and etcd overlooks a member that hangs.
  */
-import { quorumSize } from "../../../leadership/core/quorumSize.ts"
+import { quorumSize } from "../../../core/quorumSize.ts"
 import {
   isHealthyVoter,
   keepsSeat,

@@ -6,7 +6,7 @@
  * off with it. So a write counts only if a majority of the witnesses still names the server as the primary. The
  * witnesses are the Sentinels, or the primaries of a Cluster.
  */
-import type { Lease } from "../../../strategies/lease/core/leaseContenderState.ts"
+import type { Lease } from "../../LeaseStore.ts"
 
 /** What a server said of one lease. */
 export interface RedisReading {

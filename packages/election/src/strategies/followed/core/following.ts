@@ -1,5 +1,5 @@
 /** The rules for a non-voting node: which voter's response it trusts, and how long it may wait before it asks again. */
-import { quorumSize } from "../../../leadership/core/quorumSize.ts"
+import { quorumSize } from "../../../core/quorumSize.ts"
 
 /** What a voter says about leadership. */
 export interface VoterAnswer {

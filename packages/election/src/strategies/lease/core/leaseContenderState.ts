@@ -1,4 +1,5 @@
 /** State, events and effects of one contender for a lease in a store, and the questions that can be asked of a state. */
+import type { Lease } from "../../../stores/LeaseStore.ts"
 import { earlyExpiryMillis, type Followers, type Following, type FollowReply, type FollowRequest } from "./failsafe.ts"
 
 /** Timing of a contender. Contenders of one lease may differ in it: each waits for the holder's own `ttlMillis`. */
@@ -20,18 +21,6 @@ export interface ContenderTiming {
   readonly drainMillis: number
   /** Turns failsafe mode on: how long a leader may go on without the store. It is stored as the lease's time to live. */
   readonly outageMillis?: number | undefined
-}
-
-/** A store keeps a lease in this form. */
-export interface Lease {
-  /** Who holds it, or undefined after a release. */
-  readonly holder: string | undefined
-  /** Rises with every holder: the fencing token. */
-  readonly epoch: number
-  /** Changes whenever the holder renews. */
-  readonly seq: number
-  /** For how long a renewal makes the holder lead, as the holder says. */
-  readonly ttlMillis: number
 }
 
 /** The lease as last read; undefined in a store that has none. */

@@ -10,7 +10,7 @@
  * 2. Every voter runs the new list, so none has refused it.
  * 3. A voter of the new list has a promise and no such doubt, or a sitting leader asks for the vote.
  */
-import { quorumSize } from "../../../leadership/core/quorumSize.ts"
+import { quorumSize } from "../../../core/quorumSize.ts"
 import type { ListDoubt } from "./leaseAcceptor.ts"
 import type { LeasedQuorumState } from "./leasedQuorumState.ts"
 import type { LeaseMessage, LeaseSettings } from "./leaseMessages.ts"

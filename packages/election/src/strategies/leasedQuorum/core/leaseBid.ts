@@ -2,8 +2,8 @@
  * What candidates and holders share: the vote of the node's own acceptor, requests to the others, and how long votes
  * are valid.
  */
+import { quorumSize } from "../../../core/quorumSize.ts"
 import { isLive } from "../../../leadership/core/liveness.ts"
-import { quorumSize } from "../../../leadership/core/quorumSize.ts"
 import { activeGrant, decideGrant } from "./leaseAcceptor.ts"
 import {
   type Bid,

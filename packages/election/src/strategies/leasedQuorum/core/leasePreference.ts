@@ -1,5 +1,5 @@
 /** The order of preference among leaders: the live member with the smallest id, willing members first. */
-import { quorumSize } from "../../../leadership/core/quorumSize.ts"
+import { quorumSize } from "../../../core/quorumSize.ts"
 import { votes } from "./incarnations.ts"
 import { activeGrant } from "./leaseAcceptor.ts"
 import { type LeasedQuorumState, liveMembers, runTimingOf } from "./leasedQuorumState.ts"

@@ -1,5 +1,5 @@
 /** When a node of a leased quorum can stop polling. */
-import { quorumSize } from "../../../leadership/core/quorumSize.ts"
+import { quorumSize } from "../../../core/quorumSize.ts"
 import { activeGrant } from "./leaseAcceptor.ts"
 import type { LeasedQuorumState } from "./leasedQuorumState.ts"
 import { preferredTo } from "./leasePreference.ts"

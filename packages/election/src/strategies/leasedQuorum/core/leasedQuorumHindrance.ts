@@ -1,9 +1,9 @@
 /** What keeps a member of a leased quorum from taking leadership, whatever the order of preference. */
+import { quorumSize } from "../../../core/quorumSize.ts"
 import type { TransferRefused } from "../../../Election.ts"
 import { because, inSeconds, type Reason, silence, standsBack } from "../../../leadership/core/leadershipReason.ts"
 import { isLive } from "../../../leadership/core/liveness.ts"
 import { type Difference, disagrees } from "../../../leadership/core/otherConfigs.ts"
-import { quorumSize } from "../../../leadership/core/quorumSize.ts"
 import { type LeasedQuorumState, liveMembers, seesQuorum } from "./leasedQuorumState.ts"
 import { awaitedClaim } from "./otherLeaders.ts"
 

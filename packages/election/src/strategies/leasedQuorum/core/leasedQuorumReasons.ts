@@ -1,7 +1,7 @@
 /** Explains from one node's state why a node of a leased quorum leads, or why none does. It makes no decisions. */
+import { quorumSize } from "../../../core/quorumSize.ts"
 import { because, handsOver, inSeconds, type Reason, standingOf } from "../../../leadership/core/leadershipReason.ts"
 import { disagrees, standingsOfStrangers } from "../../../leadership/core/otherConfigs.ts"
-import { quorumSize } from "../../../leadership/core/quorumSize.ts"
 import type { LeadershipExplanation, LeadershipRule } from "../../../leadership/LeadershipExplanation.ts"
 import { activeGrant, isBooting, isReservedForAnother, type LeaseGrant, reservedFor } from "./leaseAcceptor.ts"
 import { turnMillis } from "./leaseCandidate.ts"

@@ -1,4 +1,5 @@
 /** State, events and effects of a leased quorum, and queries on the state. */
+import { quorumSize } from "../../../core/quorumSize.ts"
 import { type Contact, isLive } from "../../../leadership/core/liveness.ts"
 import {
   type ConfigNews,
@@ -6,7 +7,6 @@ import {
   listSuffix,
   type OtherConfigs
 } from "../../../leadership/core/otherConfigs.ts"
-import { quorumSize } from "../../../leadership/core/quorumSize.ts"
 import type { MemberRun, RunTiming } from "./incarnations.ts"
 import { activeGrant, type LeaseAcceptor, type LeaseTiming } from "./leaseAcceptor.ts"
 import type { GrantReport, LeaseMessage, LeaseSettings } from "./leaseMessages.ts"

@@ -22,8 +22,8 @@
  * Unlike a shared voter, these rules depend on messages that arrive. A majority of one list elects alone if none of its
  * nodes exchanges lease messages with the other leader.
  */
+import { quorumSize } from "../../../core/quorumSize.ts"
 import { isLive } from "../../../leadership/core/liveness.ts"
-import { quorumSize } from "../../../leadership/core/quorumSize.ts"
 import { reportGrant } from "./leaseAcceptor.ts"
 import { type Bid, configOf, type LeasedQuorumEffect, type LeasedQuorumState } from "./leasedQuorumState.ts"
 import type { GrantReport, LeaseAnswer, LeaseRelease, LeaseRequest, LeaseSettings } from "./leaseMessages.ts"

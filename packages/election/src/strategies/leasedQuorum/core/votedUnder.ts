@@ -1,5 +1,5 @@
 /** What a voter stores beside its promise, so that a deploy with other settings cannot elect a second leader. */
-import { quorumSize } from "../../../leadership/core/quorumSize.ts"
+import { quorumSize } from "../../../core/quorumSize.ts"
 import type { LeaseSettings } from "./leaseMessages.ts"
 
 /** The settings under which a node last voted. */

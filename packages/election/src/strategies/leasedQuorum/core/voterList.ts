@@ -17,7 +17,7 @@
  *    the promise of every voter under it, leap past all that the lost voters can reach. Until those hear of the list,
  *    they can still elect a leader among themselves.
  */
-import { quorumSize } from "../../../leadership/core/quorumSize.ts"
+import { quorumSize } from "../../../core/quorumSize.ts"
 
 /** An entry of the list. */
 export interface Voter {

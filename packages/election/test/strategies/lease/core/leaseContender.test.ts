@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 
+import type { Lease } from "../../../../src/stores/LeaseStore.ts"
 import { startContender, stepContender } from "../../../../src/strategies/lease/core/leaseContender.ts"
 import {
   type ContenderEffect,
@@ -8,7 +9,6 @@ import {
   holderName,
   isLeader,
   knownLeader,
-  type Lease,
   type LeaseAnswer,
   nodeOf
 } from "../../../../src/strategies/lease/core/leaseContenderState.ts"

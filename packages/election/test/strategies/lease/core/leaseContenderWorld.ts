@@ -2,6 +2,7 @@
  * Contenders for one lease in a world of seeded faults: clocks of different rates, calls that are slow, lost, or done
  * long after they were given up, pauses, crashes and restarts.
  */
+import type { Lease } from "../../../../src/stores/LeaseStore.ts"
 import { startContender, stepContender } from "../../../../src/strategies/lease/core/leaseContender.ts"
 import {
   type ContenderEffect,
@@ -11,7 +12,6 @@ import {
   dueAtMillis,
   holderName,
   isLeader,
-  type Lease,
   type LeaseAnswer,
   type LeaseCall
 } from "../../../../src/strategies/lease/core/leaseContenderState.ts"

@@ -1,8 +1,5 @@
 /** Who may do what with the API: one rule for every route, by its method and path. */
-
-/** The roles of tokens. Each role also permits what the earlier ones do. */
-export const roles = ["probe", "viewer", "operator"] as const
-export type Role = (typeof roles)[number]
+import { type Role, roles } from "../../../core/roles.ts"
 
 /** What a request reveals about its caller. */
 export interface Asking {

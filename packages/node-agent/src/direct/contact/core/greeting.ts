@@ -1,6 +1,6 @@
 /** Tells from a server's first words which kind it is. */
 import { isWholeResponse } from "../../../core/isWholeResponse.ts"
-import type { Recognized } from "../../../runtime/engines/EngineAddress.ts"
+import type { Recognized } from "../../../engines/EngineAddress.ts"
 import type { FindableKind } from "./target.ts"
 
 /**

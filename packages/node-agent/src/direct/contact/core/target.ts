@@ -1,8 +1,8 @@
 /** What an operator typed as the address of an engine, and the URL that it stands for. */
 import { listed } from "@coterie/election/rules"
 
-import type { EngineAddress } from "../../../runtime/engines/EngineAddress.ts"
-import type { EngineKind } from "../../../runtime/engines/EngineKind.ts"
+import type { EngineAddress } from "../../../engines/EngineAddress.ts"
+import type { EngineKind } from "../../../engines/EngineKind.ts"
 
 /** A kind of engine that can be found at an address. */
 export interface FindableKind extends EngineKind {

@@ -1,5 +1,5 @@
 /** The address, login and TLS that the variables of an engine's own tool give. */
-import type { EngineVariables } from "../../../runtime/engines/EngineAddress.ts"
+import type { EngineVariables } from "../../../engines/EngineAddress.ts"
 
 type Key = keyof EngineVariables
 

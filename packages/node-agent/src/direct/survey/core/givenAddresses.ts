@@ -1,7 +1,7 @@
 /** Which of the addresses that the user gave belong to members. */
 import type { EngineMember } from "@coterie/election"
 
-import { plainHost } from "../../../runtime/engines/core/hosts.ts"
+import { plainHost } from "../../../engines/core/hosts.ts"
 
 /** A plain host and a port. */
 export interface Place {

@@ -1,7 +1,7 @@
 /** The notes that only `coterie check` gives: they are about the address and the credentials that it was given. */
 import { fewOf, type Rule, rule } from "@coterie/election/rules"
 
-import type { GroupView } from "../../../runtime/engines/groups/core/groupView.ts"
+import type { GroupView } from "../../../engines/groups/core/groupView.ts"
 
 /** What the nodes of an engine with groups have shown. */
 export interface CheckFacts {

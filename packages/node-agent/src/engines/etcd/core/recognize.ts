@@ -1,5 +1,5 @@
 /** Tells a member of etcd from its other ports and its proxies, by their responses over HTTP. */
-import type { Recognized } from "../../../runtime/engines/EngineAddress.ts"
+import type { Recognized } from "../../EngineAddress.ts"
 
 /** The peer port tells the version too, but without the headers for CORS. */
 export const recognize = (answer: string, isSecure: boolean): Recognized | undefined =>

@@ -4,9 +4,9 @@
  */
 import { Effect, Redacted } from "effect"
 
-import { userOf } from "../../../runtime/engines/credentials.ts"
-import type { BackupLogin } from "../../../runtime/engines/EngineHosting.ts"
 import type { Access } from "../../askReplica.ts"
+import { userOf } from "../../credentials.ts"
+import type { BackupLogin } from "../../EngineHosting.ts"
 import { adminOf } from "./adminOf.ts"
 
 /** A backup from another platform may have this user, with another password. */

@@ -2,8 +2,8 @@
 import { openEtcdAdmin } from "@coterie/election/internal/etcdAdmin"
 import { Effect } from "effect"
 
-import type { BackupLogin } from "../../../runtime/engines/EngineHosting.ts"
 import type { Access } from "../../askReplica.ts"
+import type { BackupLogin } from "../../EngineHosting.ts"
 import { groupedOptions } from "../../groupedOptions.ts"
 
 /** It acts as the agents' user, unless it gets another one. */

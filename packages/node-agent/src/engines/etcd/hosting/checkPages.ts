@@ -6,7 +6,7 @@ import { execFile } from "node:child_process"
 
 import { Effect } from "effect"
 
-import type { BackupTools } from "../../../runtime/engines/EngineHosting.ts"
+import type { BackupTools } from "../../EngineHosting.ts"
 import { hasBrokenPages } from "./core/hasBrokenPages.ts"
 
 /** Says how the file is damaged, if it is. Fails if the check cannot tell. */

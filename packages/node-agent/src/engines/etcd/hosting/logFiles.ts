@@ -7,7 +7,7 @@ import { join } from "node:path"
 
 import { Effect } from "effect"
 
-import { attempt } from "../../../runtime/engines/attempt.ts"
+import { attempt } from "../../../system/attempt.ts"
 import { commitAll, emptyTail, type Entry, readRecord } from "./core/wal.ts"
 
 export const walPath = "member/wal"

@@ -8,17 +8,10 @@ import { formatBytes } from "@coterie/election/rules"
 import { Duration, Effect } from "effect"
 
 import { oldestOf, seriesOf } from "../../../core/releases.ts"
-import { endsWithHash } from "../../../runtime/backups/backupLabel.ts"
-import { attempt } from "../../../runtime/engines/attempt.ts"
-import type {
-  CountedSize,
-  EngineProcesses,
-  Founding,
-  FoundingData,
-  PlacedReplica,
-  Start
-} from "../../../runtime/engines/EngineHosting.ts"
+import { endsWithHash } from "../../../hosting/backups/backupLabel.ts"
+import { attempt } from "../../../system/attempt.ts"
 import { type Access, askReplica, awaitResponse } from "../../askReplica.ts"
+import type { CountedSize, EngineProcesses, Founding, FoundingData, PlacedReplica, Start } from "../../EngineHosting.ts"
 import { entriesOf, isSet, listenerFor, pathIn, valueOf, withValue } from "../../replicaFlags.ts"
 import type { EtcdConfig } from "../config.ts"
 import { addAccount, gainAccess } from "./addAccount.ts"

@@ -10,7 +10,7 @@ import { bytesIn, grpcRequest } from "@coterie/election/internal/etcdAdmin"
 import { lookup } from "@coterie/membership/internal/sharedLookup"
 import { Effect, Redacted } from "effect"
 
-import { attempt } from "../../../runtime/engines/attempt.ts"
+import { attempt } from "../../../system/attempt.ts"
 import type { Access } from "../../askReplica.ts"
 import { groupedOptions } from "../../groupedOptions.ts"
 

@@ -1,5 +1,5 @@
 /** Tells a NATS server by its greeting, which comes in plain text and says whether TLS follows. */
-import type { Recognized } from "../../../runtime/engines/EngineAddress.ts"
+import type { Recognized } from "../../EngineAddress.ts"
 
 /** The ports on which servers talk to each other, each with a field that only its greeting has. */
 const serverPorts = {

@@ -6,7 +6,7 @@ import { Worker } from "node:worker_threads"
 import { pageVerdict } from "@coterie/election/internal/core/pageCheck"
 import { Effect, Schema } from "effect"
 
-import { attempt } from "../../../runtime/engines/attempt.ts"
+import { attempt } from "../../../system/attempt.ts"
 
 /** As text, it needs no file of its own in a bundle. */
 const script = `

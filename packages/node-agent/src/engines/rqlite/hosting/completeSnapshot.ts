@@ -8,7 +8,7 @@ import { join } from "node:path"
 
 import { replaceFile } from "@coterie/membership/internal/replaceFile"
 
-import { attempt, ifMissing } from "../../../runtime/engines/attempt.ts"
+import { attempt, ifMissing } from "../../../system/attempt.ts"
 
 const noSize = /"Size":0\b/
 

@@ -10,7 +10,8 @@ import { replaceFile } from "@coterie/membership/internal/replaceFile"
 import { Effect, Option, Schema } from "effect"
 
 import { isWithin } from "../../../core/releases.ts"
-import { attempt } from "../../../runtime/engines/attempt.ts"
+import { attempt } from "../../../system/attempt.ts"
+import { type Access, askReplica, awaitResponse } from "../../askReplica.ts"
 import type {
   CountedSize,
   EngineProcesses,
@@ -19,8 +20,7 @@ import type {
   FoundingData,
   PlacedReplica,
   Start
-} from "../../../runtime/engines/EngineHosting.ts"
-import { type Access, askReplica, awaitResponse } from "../../askReplica.ts"
+} from "../../EngineHosting.ts"
 import { entriesOf, isSet, listenerFor, pathIn, valueOf, without, withValue } from "../../replicaFlags.ts"
 import type { RqliteConfig } from "../config.ts"
 import { checkPages } from "./checkPages.ts"

@@ -4,7 +4,7 @@ import { text } from "node:stream/consumers"
 import { Effect, Schedule, Schema } from "effect"
 
 import { isWithin } from "../../../core/releases.ts"
-import { attempt } from "../../../runtime/engines/attempt.ts"
+import { attempt } from "../../../system/attempt.ts"
 import { type Access, askReplica, openResponse } from "../../askReplica.ts"
 import { backupProblem, headerBytes } from "./core/backupProblem.ts"
 

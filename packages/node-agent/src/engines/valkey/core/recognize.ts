@@ -1,6 +1,6 @@
 /** Tells a Valkey or Redis server by its answers. */
-import type { Recognized } from "../../../runtime/engines/EngineAddress.ts"
-import type { EngineProblem } from "../../../runtime/engines/EngineSession.ts"
+import type { Recognized } from "../../EngineAddress.ts"
+import type { EngineProblem } from "../../EngineSession.ts"
 
 /** Such a server answers a request of HTTP with an error. */
 export const recognize = (answer: string, isSecure: boolean): Recognized | undefined =>

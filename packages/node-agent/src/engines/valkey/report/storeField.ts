@@ -1,6 +1,6 @@
 /** The field `valkey` of `/v1/store`, and its lines in `coterie engine`. */
 import { noteLines, problemLines } from "../../../cli/print/describeProblems.ts"
-import type { StoreField } from "../../../runtime/engines/EngineKind.ts"
+import type { StoreField } from "../../EngineKind.ts"
 import { describeShards } from "./describeShards.ts"
 import { ValkeyReport } from "./responses.ts"
 

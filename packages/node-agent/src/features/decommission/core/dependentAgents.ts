@@ -2,7 +2,7 @@
  * Finds remaining agents whose `backend.url` points to a departing server. They would lose their connection to the
  * cluster.
  */
-import { serverLabel } from "../../../runtime/cluster/core/labels.ts"
+import { serverLabel } from "../../../core/labels.ts"
 
 interface Agent {
   readonly id: string

@@ -2,7 +2,7 @@
 import { listed } from "@coterie/election/rules"
 
 import { hostIn, portIn, withPlace } from "../../../core/agentAddress.ts"
-import type { Peer } from "../../../runtime/agents/core/ownList.ts"
+import type { Peer } from "../../../peers/agents/core/ownList.ts"
 
 export interface JoinFacts {
   /** The values that the leader's configuration sets, by key. Secrets are `***`. */

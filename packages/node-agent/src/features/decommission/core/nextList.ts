@@ -1,7 +1,7 @@
 /** The next list of agents: peers are added and dropped around the changes of the voters. */
 import { nextVoters, type VoterChanges, type VoterReport } from "@coterie/election/internal/core/voterList"
 
-import { type AgentList, hasVacancy, type OwnList, voterIds } from "../../../runtime/agents/core/ownList.ts"
+import { type AgentList, hasVacancy, type OwnList, voterIds } from "../../../peers/agents/core/ownList.ts"
 
 export interface ListChanges extends VoterChanges {
   readonly reports: ReadonlyMap<

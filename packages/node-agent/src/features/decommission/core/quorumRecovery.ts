@@ -2,7 +2,7 @@
 import { holdsVote } from "@coterie/election/internal/core/voterList"
 import { listed, quorumSize } from "@coterie/election/rules"
 
-import { type AgentList, stillLost, voterIds } from "../../../runtime/agents/core/ownList.ts"
+import { type AgentList, stillLost, voterIds } from "../../../peers/agents/core/ownList.ts"
 
 /** What a surviving agent has just said about itself. */
 export interface Survivor {

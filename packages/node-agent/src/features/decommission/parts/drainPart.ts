@@ -4,7 +4,7 @@ import { type Decided, ShardDirectory } from "@coterie/rebalancer"
 import { decide } from "@coterie/rebalancer/internal/core/decided"
 import { Effect, Option, Result } from "effect"
 
-import { type Blocker, type Mode, type PartReport, pending } from "../../../runtime/engines/MemberRemover.ts"
+import { type Blocker, type Mode, type PartReport, pending } from "../../../engines/MemberRemover.ts"
 import { describeWorkloads } from "../../drain/cli/awaitEmpty.ts"
 import { commandOf, type Operation, serversOf } from "../../drain/intents/Operation.ts"
 import { Overrides } from "../../drain/Overrides.ts"

@@ -1,7 +1,7 @@
 /** One step of an engine's own remover. */
 import { Effect } from "effect"
 
-import { blocked, type Consent, type Mode, type PartReport } from "../../../runtime/engines/MemberRemover.ts"
+import { blocked, type Consent, type Mode, type PartReport } from "../../../engines/MemberRemover.ts"
 import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
 import type { EngineIntent } from "../../drain/intents/Operation.ts"
 import { MemberDrivers } from "../MemberDrivers.ts"

@@ -3,8 +3,8 @@ import type { MembersReading, RemovalStep } from "@coterie/election"
 import { driverIdOf, settled, whyMayNotLead } from "@coterie/election/rules"
 import { Effect } from "effect"
 
-import { isCalled } from "../../../runtime/engines/core/answerStop.ts"
-import type { EngineHealth } from "../../../runtime/engines/EngineHealth.ts"
+import { isCalled } from "../../../engines/core/answerStop.ts"
+import type { EngineHealth } from "../../../engines/EngineHealth.ts"
 import type { GroupIntent } from "../../drain/intents/Operation.ts"
 
 /**

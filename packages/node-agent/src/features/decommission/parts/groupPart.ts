@@ -6,8 +6,8 @@ import { checkRemoval, type MemberRemoval, type MembersView, nextRemovalStep } f
 import { Effect } from "effect"
 
 import { groupPhrase } from "../../../core/groupPhrase.ts"
-import type { EngineHealth } from "../../../runtime/engines/EngineHealth.ts"
-import type { Consent, Mode, PartReport } from "../../../runtime/engines/MemberRemover.ts"
+import type { EngineHealth } from "../../../engines/EngineHealth.ts"
+import type { Consent, Mode, PartReport } from "../../../engines/MemberRemover.ts"
 import type { GroupIntent } from "../../drain/intents/Operation.ts"
 import type { GroupObserver } from "../../groups/observe/GroupObserver.ts"
 import { sendChange } from "../../groups/sendChange.ts"

@@ -2,7 +2,7 @@
 import { LeaderLease } from "@coterie/election"
 import { Effect, Option } from "effect"
 
-import { blocked, type Mode, type PartReport } from "../../../runtime/engines/MemberRemover.ts"
+import { blocked, type Mode, type PartReport } from "../../../engines/MemberRemover.ts"
 import { intentsOf, type Operation } from "../../drain/intents/Operation.ts"
 import { unreadableRemedy } from "../groupDelegates.ts"
 import { MemberDrivers } from "../MemberDrivers.ts"

@@ -4,7 +4,7 @@ import { Duration, Effect, Schema } from "effect"
 
 import type { ConfigWith } from "../../../config/runtimeConfig.ts"
 import { Health } from "../../../Health.ts"
-import { PeerNetwork } from "../../../runtime/cluster/PeerNetwork.ts"
+import { PeerNetwork } from "../../../peers/PeerNetwork.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
 import { onReload } from "../../../runtime/reload/Reloader.ts"
 import type { decommissionSections } from "../config.ts"

@@ -6,7 +6,7 @@ import type { DecisionRefused, Overrides as StoredOverrides, DecisionsUnavailabl
 import { Effect, Option, Schema } from "effect"
 
 import { leaderUnavailable, type LeaderUnavailable, MutationRefused } from "../../../api/problems.ts"
-import { AgentList } from "../../../runtime/agents/AgentList.ts"
+import { AgentList } from "../../../peers/agents/AgentList.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
 import { Overrides } from "../Overrides.ts"
 import { Operation } from "./Operation.ts"

@@ -2,7 +2,7 @@
 import { shellLine } from "@coterie/election/rules"
 import { Schema } from "effect"
 
-import { Consent, ServersIntent } from "../../../runtime/engines/MemberRemover.ts"
+import { Consent, ServersIntent } from "../../../engines/MemberRemover.ts"
 
 const Strings = Schema.Array(Schema.String)
 const Port = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 65_535 }))

@@ -3,7 +3,7 @@ import type { Decided } from "@coterie/rebalancer"
 import { Effect } from "effect"
 
 import { hasVote } from "../../../config/voters.ts"
-import { PeerNetwork } from "../../../runtime/cluster/PeerNetwork.ts"
+import { PeerNetwork } from "../../../peers/PeerNetwork.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
 import type { WorkloadSource } from "../Workloads.ts"
 

@@ -5,7 +5,7 @@
 import { fewOf } from "@coterie/election/rules"
 
 import { groupPhrase } from "../../../core/groupPhrase.ts"
-import type { GroupView } from "../../../runtime/engines/groups/core/groupView.ts"
+import type { GroupView } from "../../../engines/groups/core/groupView.ts"
 import type { HandOver, LeaderCause, LeaderChange } from "../history/LeaderChange.ts"
 import type { AgentObservation } from "../observe/Observation.ts"
 

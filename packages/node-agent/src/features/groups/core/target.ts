@@ -2,7 +2,7 @@
 import { listed } from "@coterie/election/rules"
 
 import { groupPhrase } from "../../../core/groupPhrase.ts"
-import type { GroupView, ReplicaView } from "../../../runtime/engines/groups/core/groupView.ts"
+import type { GroupView, ReplicaView } from "../../../engines/groups/core/groupView.ts"
 import { nodesOfReplica } from "./planNodes.ts"
 
 export interface Neighbour {

@@ -1,5 +1,5 @@
 /** Decides which agent carries out a manual transfer, and how its outcome is reported. */
-import type { GroupView } from "../../../runtime/engines/groups/core/groupView.ts"
+import type { GroupView } from "../../../engines/groups/core/groupView.ts"
 import type { LeaderCause, LeaderChange } from "../history/LeaderChange.ts"
 import type { ClusterView } from "./clusterView.ts"
 

@@ -5,7 +5,7 @@
 import { type Membership, monotonicMillis, PeerCall, type PeerCalls } from "@coterie/membership"
 import { Effect, Schema } from "effect"
 
-import { gather } from "../../../runtime/peers/gather.ts"
+import { gather } from "../../../peers/gather.ts"
 import { type DatedChange, mergeChanges, isSameChange } from "../core/changeLog.ts"
 import type { HistoryFile } from "./historyFile.ts"
 import { LeaderChange } from "./LeaderChange.ts"

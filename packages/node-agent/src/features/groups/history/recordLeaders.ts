@@ -3,7 +3,7 @@ import type { Leadership } from "@coterie/election"
 import { Membership } from "@coterie/membership"
 import { Effect, Stream } from "effect"
 
-import { isDraining } from "../../../runtime/cluster/memberLabels.ts"
+import { isDraining } from "../../../peers/memberLabels.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
 import { EventLog } from "../../../runtime/events/EventLog.ts"
 import type { ClusterView } from "../core/clusterView.ts"

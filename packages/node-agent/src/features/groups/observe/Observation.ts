@@ -4,8 +4,8 @@
  */
 import { Schema } from "effect"
 
-import { EngineProblem } from "../../../runtime/engines/EngineSession.ts"
-import { GroupObservation } from "../../../runtime/engines/groups/GroupObservation.ts"
+import { EngineProblem } from "../../../engines/EngineSession.ts"
+import { GroupObservation } from "../../../engines/groups/GroupObservation.ts"
 import { HandOver } from "../history/LeaderChange.ts"
 
 /** An agent that should be a member and is not. */

@@ -1,8 +1,8 @@
 /** Exports metrics about the engine's groups. */
 import { Effect, Metric } from "effect"
 
-import type { GroupView } from "../../../runtime/engines/groups/core/groupView.ts"
-import { countVoters } from "../../../runtime/engines/groups/core/quorum.ts"
+import type { GroupView } from "../../../engines/groups/core/groupView.ts"
+import { countVoters } from "../../../engines/groups/core/quorum.ts"
 import type { AgentObservation } from "./Observation.ts"
 
 const engineUp = Metric.gauge("store_engine_up", {

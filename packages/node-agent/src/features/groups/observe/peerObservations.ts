@@ -2,9 +2,9 @@
 import { type CallFailed, type Member, type Membership, PeerCall, type PeerCalls } from "@coterie/membership"
 import { Duration, Effect, Schema } from "effect"
 
-import { ownReplica } from "../../../runtime/engines/groups/core/replicaHealth.ts"
-import { listTimeout } from "../../../runtime/engines/groups/readGroups.ts"
-import { gather } from "../../../runtime/peers/gather.ts"
+import { ownReplica } from "../../../engines/groups/core/replicaHealth.ts"
+import { listTimeout } from "../../../engines/groups/readGroups.ts"
+import { gather } from "../../../peers/gather.ts"
 import type { GoneAgent } from "../core/clusterView.ts"
 import { type AgentObservation, Observation } from "./Observation.ts"
 

@@ -3,9 +3,9 @@ import type { ConsensusError, ConsensusGroups } from "@coterie/election"
 import { PeerCall, type PeerCalls } from "@coterie/membership"
 import { Effect, Schema } from "effect"
 
-import { type GroupView, unknownReplicas } from "../../../runtime/engines/groups/core/groupView.ts"
-import { failedWith, type ReplicaHealth, replicaKey } from "../../../runtime/engines/groups/core/replicaHealth.ts"
-import { engineTimeout, unreachableReplicas } from "../../../runtime/engines/groups/readGroups.ts"
+import { type GroupView, unknownReplicas } from "../../../engines/groups/core/groupView.ts"
+import { failedWith, type ReplicaHealth, replicaKey } from "../../../engines/groups/core/replicaHealth.ts"
+import { engineTimeout, unreachableReplicas } from "../../../engines/groups/readGroups.ts"
 import type { AgentObservation } from "./Observation.ts"
 import { answerTimeout } from "./peerObservations.ts"
 

@@ -1,9 +1,9 @@
 /** Merges several agents' reports. Each entry comes from the agent that is responsible for it. */
 import type { PlacementDecision } from "@coterie/locality"
 
-import { type GroupView, outranks } from "../../../runtime/engines/groups/core/groupView.ts"
-import { isQuorumLost } from "../../../runtime/engines/groups/core/quorum.ts"
-import { judgeGroups } from "../../../runtime/engines/groups/groupsReading.ts"
+import { type GroupView, outranks } from "../../../engines/groups/core/groupView.ts"
+import { isQuorumLost } from "../../../engines/groups/core/quorum.ts"
+import { judgeGroups } from "../../../engines/groups/groupsReading.ts"
 import type { GroupReport, GroupsReport } from "../responses.ts"
 import type { OthersAnswers } from "./peerAnswers.ts"
 

@@ -4,9 +4,9 @@ import { Effect, type Schema } from "effect"
 
 import { Caller } from "../../../api/Caller.ts"
 import { askFor } from "../../../api/forward.ts"
+import { CurrentConfig } from "../../../config/CurrentConfig.ts"
 import { arePeersProven } from "../../../config/peerTrust.ts"
-import { CurrentConfig } from "../../../runtime/CurrentConfig.ts"
-import { gather } from "../../../runtime/peers/gather.ts"
+import { gather } from "../../../peers/gather.ts"
 import { Groups } from "../Groups.ts"
 
 /** What others answered, and why that may not be all. */

@@ -7,9 +7,9 @@ import { Effect } from "effect"
 
 import { Caller } from "../../../api/Caller.ts"
 import { TargetUnfit, TransferConflict } from "../../../api/problems.ts"
-import { isCalled } from "../../../runtime/engines/core/answerStop.ts"
-import { handoverOf, unreadFacts } from "../../../runtime/engines/core/unreadFacts.ts"
-import { EngineHealth } from "../../../runtime/engines/EngineHealth.ts"
+import { isCalled } from "../../../engines/core/answerStop.ts"
+import { handoverOf, unreadFacts } from "../../../engines/core/unreadFacts.ts"
+import { EngineHealth } from "../../../engines/EngineHealth.ts"
 import { Turns } from "../../drain/Turns.ts"
 
 /**

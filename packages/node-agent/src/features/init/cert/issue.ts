@@ -4,8 +4,8 @@ import { join } from "node:path"
 
 import { Clock, DateTime, Effect } from "effect"
 
+import { certificatesIn, privateKeyIn } from "../../../config/files/certificates.ts"
 import { readArmoured } from "../../../config/files/readArmoured.ts"
-import { certificatesIn, privateKeyIn } from "../../../runtime/credentials/certificates.ts"
 import { usage } from "../checkInput.ts"
 import type { NewFile } from "../writeAll.ts"
 import { caDays, certificateDays } from "./lifetimes.ts"

@@ -7,9 +7,9 @@ import { Membership } from "@coterie/membership"
 import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
 import { Duration, Effect, Exit } from "effect"
 
+import type { NamedReading } from "../../../engines/core/chooseReadings.ts"
+import { EngineHealth } from "../../../engines/EngineHealth.ts"
 import { Health } from "../../../Health.ts"
-import type { NamedReading } from "../../../runtime/engines/core/chooseReadings.ts"
-import { EngineHealth } from "../../../runtime/engines/EngineHealth.ts"
 
 const placementKeepsMillis = 60_000
 

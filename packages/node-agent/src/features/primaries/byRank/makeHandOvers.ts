@@ -3,10 +3,10 @@ import type { ReplicaGroup } from "@coterie/election"
 import { Membership } from "@coterie/membership"
 import { Effect } from "effect"
 
-import { failedLabel, hasFailure, withFailure } from "../../../runtime/engines/core/failedHandOvers.ts"
-import { NotPromoted, type PrimariesHost } from "../../../runtime/engines/EnginePrimaries.ts"
-import type { HandOverFailed, Move } from "../../../runtime/engines/HandOver.ts"
-import { noteFailedHandOver } from "../../../runtime/engines/noteFailedHandOver.ts"
+import { failedLabel, hasFailure, withFailure } from "../../../engines/core/failedHandOvers.ts"
+import { NotPromoted, type PrimariesHost } from "../../../engines/EnginePrimaries.ts"
+import type { HandOverFailed, Move } from "../../../engines/HandOver.ts"
+import { noteFailedHandOver } from "../../../engines/noteFailedHandOver.ts"
 import { type LeaderWatch, primariesIn } from "./watchLeaders.ts"
 
 const notPromoted = ({ detail, kind }: HandOverFailed) =>

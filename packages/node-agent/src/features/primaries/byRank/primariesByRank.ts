@@ -8,15 +8,15 @@ import { Membership, monotonicMillis } from "@coterie/membership"
 import { Duration, Effect, Schedule } from "effect"
 
 import { NotThere } from "../../../api/problems.ts"
-import { serverLabel } from "../../../runtime/cluster/core/labels.ts"
-import { setLabel } from "../../../runtime/cluster/memberLabels.ts"
+import { serverLabel } from "../../../core/labels.ts"
 import type {
   EnginePrimaries,
   PrimariesHost,
   PrimariesReading,
   PrimaryGroup,
   WantedFailover
-} from "../../../runtime/engines/EnginePrimaries.ts"
+} from "../../../engines/EnginePrimaries.ts"
+import { setLabel } from "../../../peers/memberLabels.ts"
 import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
 import { Status } from "../../../runtime/status/Status.ts"
 import { Workloads } from "../../drain/Workloads.ts"

@@ -4,10 +4,10 @@ import { Membership, monotonicMillis } from "@coterie/membership"
 import { Effect, Schedule } from "effect"
 
 import { EngineUnavailable } from "../../../api/problems.ts"
-import { withAgents } from "../../../runtime/engines/core/agentsBeside.ts"
-import { EngineHealth } from "../../../runtime/engines/EngineHealth.ts"
-import type { PrimariesHost } from "../../../runtime/engines/EnginePrimaries.ts"
-import { usualInspectTimeout } from "../../../runtime/engines/EngineSession.ts"
+import { withAgents } from "../../../engines/core/agentsBeside.ts"
+import { EngineHealth } from "../../../engines/EngineHealth.ts"
+import type { PrimariesHost } from "../../../engines/EnginePrimaries.ts"
+import { usualInspectTimeout } from "../../../engines/EngineSession.ts"
 
 export type LeaderWatch = Effect.Success<ReturnType<typeof watchLeaders>>
 

@@ -1,6 +1,6 @@
 /** When the agents' leader may start a failover by itself: the mode, the pause, the cooldown and the backoff. */
 import { shortDuration } from "../../../core/shortDuration.ts"
-import type { NotPromoted } from "../../../runtime/engines/EnginePrimaries.ts"
+import type { NotPromoted } from "../../../engines/EnginePrimaries.ts"
 
 /** The failed attempts since the last success. */
 export interface Failures {

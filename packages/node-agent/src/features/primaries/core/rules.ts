@@ -1,7 +1,7 @@
 /** The findings about the placement of primaries. */
 import { rule, shellWord } from "@coterie/election/rules"
 
-import type { WantedFailover } from "../../../runtime/engines/EnginePrimaries.ts"
+import type { WantedFailover } from "../../../engines/EnginePrimaries.ts"
 
 /** What the agents' leader knows about the placement. */
 interface PlacementFacts {

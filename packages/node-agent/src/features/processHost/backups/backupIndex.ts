@@ -7,8 +7,8 @@ import { dirname, join } from "node:path"
 
 import { Effect, Schema, Semaphore } from "effect"
 
-import { parseName } from "../../../runtime/backups/backupName.ts"
-import { DiskUnavailable, type ReplicaFailure, warnOf } from "../../../runtime/replicaFailure.ts"
+import { parseName } from "../../../hosting/backups/backupName.ts"
+import { DiskUnavailable, type ReplicaFailure, warnOf } from "../../../hosting/replicaFailure.ts"
 import { readJson, writeJson } from "../jsonFile.ts"
 
 /** A later version may only add fields, and they must be optional. */

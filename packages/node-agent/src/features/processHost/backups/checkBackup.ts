@@ -1,8 +1,8 @@
 /** Finds damage that a backup has suffered since it was written. */
 import { Effect } from "effect"
 
-import { endsWithHash } from "../../../runtime/backups/backupLabel.ts"
-import { tryTo } from "../../../runtime/replicaFailure.ts"
+import { endsWithHash } from "../../../hosting/backups/backupLabel.ts"
+import { tryTo } from "../../../hosting/replicaFailure.ts"
 import type { BackupFile, BackupIndex } from "./backupIndex.ts"
 
 /** Reads the whole file. An earlier release's snapshot of etcd has a checksum too, and its SQLite file has none. */

@@ -5,7 +5,7 @@ import { dirname } from "node:path"
 import { Duration, Effect, Queue } from "effect"
 
 import { formatDuration } from "../../../config/configValues.ts"
-import { codeOf } from "../../../runtime/engines/attempt.ts"
+import { codeOf } from "../../../system/attempt.ts"
 import type { BackupKeys } from "../config.ts"
 import { inheritedEnvironment } from "../replicaHome.ts"
 import type { BackupFile, BackupIndex } from "./backupIndex.ts"

@@ -7,9 +7,9 @@ import { syncFolder } from "@coterie/membership/internal/replaceFile"
 import type { BackupStore } from "@coterie/rebalancer"
 import { Clock, Duration, Effect, type Scope, Semaphore, Struct } from "effect"
 
-import { checkLabel, checksumMismatch, labelled } from "../../../runtime/backups/backupLabel.ts"
-import { formatName, parseName } from "../../../runtime/backups/backupName.ts"
-import { describeContent } from "../../../runtime/backups/describeBackup.ts"
+import { checkLabel, checksumMismatch, labelled } from "../../../hosting/backups/backupLabel.ts"
+import { formatName, parseName } from "../../../hosting/backups/backupName.ts"
+import { describeContent } from "../../../hosting/backups/describeBackup.ts"
 import {
   failureFrom,
   Refused,
@@ -17,7 +17,7 @@ import {
   toSentence,
   tryTo,
   warnOf
-} from "../../../runtime/replicaFailure.ts"
+} from "../../../hosting/replicaFailure.ts"
 import type { BackupKeys } from "../config.ts"
 import type { Owner } from "../directory/hostDirectory.ts"
 import { syncTree } from "../durability/syncTree.ts"

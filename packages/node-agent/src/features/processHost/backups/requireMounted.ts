@@ -13,8 +13,8 @@ import { dirname, resolve } from "node:path"
 
 import { Effect } from "effect"
 
-import { ifMissing } from "../../../runtime/engines/attempt.ts"
-import { DiskUnavailable, tryTo } from "../../../runtime/replicaFailure.ts"
+import { DiskUnavailable, tryTo } from "../../../hosting/replicaFailure.ts"
+import { ifMissing } from "../../../system/attempt.ts"
 import { type BackupIndex, sizeOfFile } from "./backupIndex.ts"
 
 /** Returns the directory's mount point. */

@@ -6,7 +6,7 @@ import { pipeline } from "node:stream/promises"
 import { makeFolder } from "@coterie/membership/internal/replaceFile"
 import { Effect, type Scope } from "effect"
 
-import { DiskFull, Failed, fromSentence, tryTo } from "../../../runtime/replicaFailure.ts"
+import { DiskFull, Failed, fromSentence, tryTo } from "../../../hosting/replicaFailure.ts"
 import { readDisk } from "../measure.ts"
 
 /** The rest of the disk is left to the replicas. */

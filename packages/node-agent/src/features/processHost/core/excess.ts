@@ -11,7 +11,7 @@
  *
  * Times are in ms of a monotonic clock.
  */
-import type { CountedSize } from "../../../runtime/engines/EngineHosting.ts"
+import type { CountedSize } from "../../../engines/EngineHosting.ts"
 
 /** For an engine that does not respond. */
 export const silenceGraceMillis = 10_000

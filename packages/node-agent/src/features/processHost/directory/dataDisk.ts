@@ -7,8 +7,8 @@ import { join } from "node:path"
 
 import { Effect } from "effect"
 
-import { ifMissing } from "../../../runtime/engines/attempt.ts"
-import { DiskUnavailable, type ReplicaFailure, tryTo } from "../../../runtime/replicaFailure.ts"
+import { DiskUnavailable, type ReplicaFailure, tryTo } from "../../../hosting/replicaFailure.ts"
+import { ifMissing } from "../../../system/attempt.ts"
 import { writeProbe } from "./writeProbe.ts"
 
 /** It holds a random id, which a copy keeps. */

@@ -5,7 +5,7 @@ import { join } from "node:path"
 import { makeFolder } from "@coterie/membership/internal/replaceFile"
 import { Effect, Result, Schema } from "effect"
 
-import { Refused, tryTo } from "../../../runtime/replicaFailure.ts"
+import { Refused, tryTo } from "../../../hosting/replicaFailure.ts"
 import type { HostKeys } from "../config.ts"
 import { readJson, writeJson } from "../jsonFile.ts"
 import { removedIn } from "../removedReplicas.ts"

@@ -8,8 +8,8 @@ import { join } from "node:path"
 
 import { Effect } from "effect"
 
-import { ifMissing } from "../../../runtime/engines/attempt.ts"
-import { tryTo } from "../../../runtime/replicaFailure.ts"
+import { tryTo } from "../../../hosting/replicaFailure.ts"
+import { ifMissing } from "../../../system/attempt.ts"
 
 const reserveBytes = 4 * 2 ** 20
 

@@ -8,7 +8,7 @@ import { join } from "node:path"
 import { syncFolder } from "@coterie/membership/internal/replaceFile"
 import { Effect } from "effect"
 
-import { tryTo } from "../../../runtime/replicaFailure.ts"
+import { tryTo } from "../../../hosting/replicaFailure.ts"
 import { runsElsewhere } from "../processes.ts"
 import { keyOf, replicaFiles, type ReplicaRecord } from "../replicaRecord.ts"
 import type { LastDirectory } from "./lastDirectory.ts"

@@ -3,7 +3,7 @@ import { join } from "node:path"
 
 import { Effect, Option, Schedule } from "effect"
 
-import { warnOf } from "../../../runtime/replicaFailure.ts"
+import { warnOf } from "../../../hosting/replicaFailure.ts"
 import type { HostedReplicas } from "../hostedReplicas.ts"
 import { isAlive, killProcess, runsOnFailedDisk, runsWithout } from "../processes.ts"
 import { deleteExpired } from "../removedReplicas.ts"

@@ -6,8 +6,8 @@ import { access, constants, stat, utimes } from "node:fs/promises"
 import { syncFolder } from "@coterie/membership/internal/replaceFile"
 import { Effect, Fiber, Latch, Semaphore } from "effect"
 
-import { codeOf } from "../../../runtime/engines/attempt.ts"
-import { DiskUnavailable, type ReplicaFailure, tryTo } from "../../../runtime/replicaFailure.ts"
+import { DiskUnavailable, type ReplicaFailure, tryTo } from "../../../hosting/replicaFailure.ts"
+import { codeOf } from "../../../system/attempt.ts"
 
 /** A dead disk still serves reads from the cache, so this writes the directory's times, which needs no free space. */
 export const refusesWrites = (directory: string): Promise<boolean> =>

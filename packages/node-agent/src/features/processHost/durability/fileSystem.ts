@@ -1,7 +1,7 @@
 /** Tells the file systems apart that differ in a power cut. */
 import { statfs } from "node:fs/promises"
 
-import { tryTo } from "../../../runtime/replicaFailure.ts"
+import { tryTo } from "../../../hosting/replicaFailure.ts"
 
 /** By Linux's magic numbers. Those in memory are tmpfs and ramfs. */
 const kinds = new Map<number, "ext4" | "memory" | "xfs">([

@@ -5,8 +5,8 @@ import { dirname, join } from "node:path"
 import { syncFolder } from "@coterie/membership/internal/replaceFile"
 import { Effect, Semaphore } from "effect"
 
-import { ifMissing } from "../../../runtime/engines/attempt.ts"
-import { type ReplicaFailure, tryTo } from "../../../runtime/replicaFailure.ts"
+import { type ReplicaFailure, tryTo } from "../../../hosting/replicaFailure.ts"
+import { ifMissing } from "../../../system/attempt.ts"
 
 /**
  * A sync occupies one of Node's four threads for files. Large files therefore take turns, which leaves the other

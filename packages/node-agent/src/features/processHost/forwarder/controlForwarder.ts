@@ -14,7 +14,7 @@ import { Effect, Schedule, Schema } from "effect"
 
 import { environment } from "../../../cli/process/environment.ts"
 import { nodeCommand, runningFile } from "../../../cli/process/nodeCommand.ts"
-import { Failed, tryTo } from "../../../runtime/replicaFailure.ts"
+import { Failed, tryTo } from "../../../hosting/replicaFailure.ts"
 import { afterFailure, noFailures } from "../core/restarts.ts"
 import { readJson, writeJson } from "../jsonFile.ts"
 import { boundLog } from "../logFile.ts"

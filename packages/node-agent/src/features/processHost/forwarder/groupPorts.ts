@@ -8,7 +8,7 @@ import { monotonicMillisOf } from "@coterie/membership"
 import type { GroupPort, Replica } from "@coterie/rebalancer"
 import { Clock, Effect, Fiber, Semaphore } from "effect"
 
-import type { ReplicaFailure } from "../../../runtime/replicaFailure.ts"
+import type { ReplicaFailure } from "../../../hosting/replicaFailure.ts"
 import { portRange } from "../core/ports.ts"
 import type { HostedReplicas } from "../hostedReplicas.ts"
 import { isAlive, type ProcessId } from "../processes.ts"

@@ -3,7 +3,7 @@ import { isIP } from "node:net"
 
 import { Effect, Fiber, Schedule } from "effect"
 
-import { hasOnlyIpv6 } from "../../../runtime/hasOnlyIpv6.ts"
+import { hasOnlyIpv6 } from "../../../system/hasOnlyIpv6.ts"
 import type { HostKeys } from "../config.ts"
 import { listenAddress } from "../replicaHome.ts"
 

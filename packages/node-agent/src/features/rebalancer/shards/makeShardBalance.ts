@@ -13,10 +13,10 @@ import {
 import { Effect, Ref, Schema, Stream, SubscriptionRef } from "effect"
 
 import { BalanceRefused } from "../../../api/problems.ts"
+import { sentencesOf } from "../../../core/sentencesOf.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
 import { shareFromLeader } from "../../../runtime/election/shareFromLeader.ts"
 import { onReload } from "../../../runtime/reload/Reloader.ts"
-import { sentencesOf } from "../../../runtime/status/core/sentencesOf.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import { balanceLoop } from "../balance/balanceLoop.ts"
 import { makePlanRuns } from "../balance/planRuns.ts"

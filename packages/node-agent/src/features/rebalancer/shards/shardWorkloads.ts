@@ -2,7 +2,7 @@
 import type { ClusterSnapshot } from "@coterie/rebalancer"
 import { Effect } from "effect"
 
-import { sentencesOf } from "../../../runtime/status/core/sentencesOf.ts"
+import { sentencesOf } from "../../../core/sentencesOf.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import type { Workload } from "../../drain/responses.ts"
 import { Workloads } from "../../drain/Workloads.ts"

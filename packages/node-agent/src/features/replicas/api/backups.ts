@@ -3,7 +3,7 @@ import { listed } from "@coterie/election/rules"
 import { Effect } from "effect"
 
 import { EngineUnavailable } from "../../../api/problems.ts"
-import { messageOf } from "../../../runtime/engines/attempt.ts"
+import { messageOf } from "../../../system/attempt.ts"
 import type { BackupTaker } from "../backups/takeBackup.ts"
 import type { EndpointsReport } from "../model/responses.ts"
 import { BackupFailed } from "./routes.ts"

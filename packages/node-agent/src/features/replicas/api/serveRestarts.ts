@@ -15,9 +15,9 @@ import {
   ReplicaRestartFailed
 } from "../../../api/profiles.ts"
 import { serve } from "../../../api/Routes.ts"
+import { type ReplicaFailure, toSentence } from "../../../hosting/replicaFailure.ts"
+import { gather, livingAgents } from "../../../peers/gather.ts"
 import { EventLog } from "../../../runtime/events/EventLog.ts"
-import { gather, livingAgents } from "../../../runtime/peers/gather.ts"
-import { type ReplicaFailure, toSentence } from "../../../runtime/replicaFailure.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import { Turns } from "../../drain/Turns.ts"
 import type { CheckedHost, Listed } from "../node/checkedHost.ts"

@@ -5,7 +5,7 @@
 import type { EngineReading } from "@coterie/election"
 import { Effect, Result } from "effect"
 
-import { DataDamaged, Refused } from "../../../runtime/replicaFailure.ts"
+import { DataDamaged, Refused } from "../../../hosting/replicaFailure.ts"
 import { isClean, isCorruptEverywhere, isOutvoted } from "../health/core/judgeData.ts"
 import type { InspectingNode } from "../health/Inspector.ts"
 import { markReported } from "../health/watchDamage.ts"

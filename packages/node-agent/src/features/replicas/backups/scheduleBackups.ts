@@ -27,7 +27,7 @@
 import { monotonicMillis } from "@coterie/membership"
 import { Clock, Effect, Result } from "effect"
 
-import { warnOf } from "../../../runtime/replicaFailure.ts"
+import { warnOf } from "../../../hosting/replicaFailure.ts"
 import type { BackupSummary } from "../model/backupCalls.ts"
 import type { ReportedReplica } from "../model/core/lifecycle/ReplicaState.ts"
 import { healthOf, isUsable } from "../model/core/replicaHealth.ts"

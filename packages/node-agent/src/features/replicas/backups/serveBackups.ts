@@ -1,8 +1,8 @@
 /** Starts a node's part in backups: it takes them on request and on schedule, and has the host delete old ones. */
 import { Cache, Clock, Effect, Exit } from "effect"
 
-import { delegate } from "../../../runtime/peers/delegate.ts"
-import { toSentence, warnOf } from "../../../runtime/replicaFailure.ts"
+import { toSentence, warnOf } from "../../../hosting/replicaFailure.ts"
+import { delegate } from "../../../peers/delegate.ts"
 import type { InspectingNode } from "../health/Inspector.ts"
 import { checkBackupCall } from "../model/backupCalls.ts"
 import { union } from "../model/core/groupIds.ts"

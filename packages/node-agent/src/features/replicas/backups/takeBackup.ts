@@ -2,9 +2,9 @@
 import { Membership } from "@coterie/membership"
 import { Clock, Effect, FiberSet, Schedule, Semaphore } from "effect"
 
-import { delegate } from "../../../runtime/peers/delegate.ts"
-import { gather, livingAgents } from "../../../runtime/peers/gather.ts"
-import { Failed, Refused, type ReplicaFailure, toSentence } from "../../../runtime/replicaFailure.ts"
+import { Failed, Refused, type ReplicaFailure, toSentence } from "../../../hosting/replicaFailure.ts"
+import { delegate } from "../../../peers/delegate.ts"
+import { gather, livingAgents } from "../../../peers/gather.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import type { InspectingNode } from "../health/Inspector.ts"
 import { runningBackupsCall, takeBackupCall } from "../model/backupCalls.ts"

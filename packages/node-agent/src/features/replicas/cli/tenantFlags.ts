@@ -5,7 +5,7 @@ import { ByteSize, Effect, FileSystem, Option } from "effect"
 
 import { usageError } from "../../../cli/exit.ts"
 import { readArmoured } from "../../../config/files/readArmoured.ts"
-import { Refused } from "../../../runtime/replicaFailure.ts"
+import { Refused } from "../../../hosting/replicaFailure.ts"
 import { checkClientCa } from "../tenants/clientCaFile.ts"
 
 export interface TenantFlags {

@@ -8,8 +8,8 @@ import { type Membership, monotonicMillis, type PeerCall, PeerCalls } from "@cot
 import { Effect, Schedule, Schema } from "effect"
 
 import { LeaderUnavailable, type MutationRefused } from "../../../api/problems.ts"
+import type { EngineHealth } from "../../../engines/EngineHealth.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
-import type { EngineHealth } from "../../../runtime/engines/EngineHealth.ts"
 import type { EventLog } from "../../../runtime/events/EventLog.ts"
 import { causesIn } from "../findings/core/causes.ts"
 import { explainGroup } from "../findings/core/explainGroup.ts"

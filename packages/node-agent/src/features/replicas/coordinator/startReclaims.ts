@@ -2,8 +2,8 @@
 import { monotonicMillis } from "@coterie/membership"
 import { Effect } from "effect"
 
-import { messageOf } from "../../../runtime/engines/attempt.ts"
 import { EventLog } from "../../../runtime/events/EventLog.ts"
+import { messageOf } from "../../../system/attempt.ts"
 import { Turns } from "../../drain/Turns.ts"
 import type { ActiveRound } from "../reconciler/GroupTools.ts"
 import type { ReclaimAt } from "../reconciler/serveReclaims.ts"

@@ -22,8 +22,8 @@
 import { Membership, PeerCall, PeerCalls } from "@coterie/membership"
 import { Array as Arr, Effect, Queue, Schema, Semaphore } from "effect"
 
-import { gather, livingAgents } from "../../../runtime/peers/gather.ts"
-import { toSentence } from "../../../runtime/replicaFailure.ts"
+import { toSentence } from "../../../hosting/replicaFailure.ts"
+import { gather, livingAgents } from "../../../peers/gather.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import { markKey, type MarkKind, type Marks, mergeMarks } from "../model/core/marks.ts"
 import { Mark } from "../model/Mark.ts"

@@ -4,7 +4,7 @@
  */
 import { Effect, Schema, Semaphore, Struct } from "effect"
 
-import { Refused, type ReplicaFailure } from "../../../runtime/replicaFailure.ts"
+import { Refused, type ReplicaFailure } from "../../../hosting/replicaFailure.ts"
 import { Records, StartRecord } from "../model/records.ts"
 import { readState, stateWriter } from "./stateFile.ts"
 

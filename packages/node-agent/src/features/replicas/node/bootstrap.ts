@@ -9,7 +9,7 @@
 import type { FoundingSource, Replica } from "@coterie/rebalancer"
 import { Effect, Fiber, Semaphore } from "effect"
 
-import { Failed, Refused, type ReplicaFailure, warnOf } from "../../../runtime/replicaFailure.ts"
+import { Failed, Refused, type ReplicaFailure, warnOf } from "../../../hosting/replicaFailure.ts"
 import { union } from "../model/core/groupIds.ts"
 import { recordedIn } from "../model/core/groupSettings.ts"
 import { asRecoverySource, decodeLocalStates, encodeEndedIds } from "../model/core/lifecycle/codec.ts"

@@ -6,7 +6,7 @@ import type { BackupStore, FoundingSource, GroupPort, Replica, ReplicaHost } fro
 import { Duration, Effect, Schema } from "effect"
 
 import { formatDuration, httpOrigin, matching, name } from "../../../config/configValues.ts"
-import { failureFrom, type ReplicaFailure } from "../../../runtime/replicaFailure.ts"
+import { failureFrom, type ReplicaFailure } from "../../../hosting/replicaFailure.ts"
 import type { Settings } from "../config.ts"
 import { Exits, PortRange, Programs } from "../model/nodeCalls.ts"
 import { Names, ReplicaSpec, Tenancy } from "../model/records.ts"

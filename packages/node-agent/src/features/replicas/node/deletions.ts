@@ -4,7 +4,7 @@
  */
 import { Effect, FiberHandle } from "effect"
 
-import { Failed, warnOf } from "../../../runtime/replicaFailure.ts"
+import { Failed, warnOf } from "../../../hosting/replicaFailure.ts"
 import { type DeletionProof, proofByTombstone } from "../model/core/lifecycle/mayDelete.ts"
 import { isSame, keyOf, without } from "../model/core/Named.ts"
 import type { Records } from "../model/records.ts"

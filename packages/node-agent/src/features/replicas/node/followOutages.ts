@@ -5,8 +5,8 @@
 import type { EngineReading } from "@coterie/election"
 import { Effect } from "effect"
 
-import { groupOfFinding } from "../../../runtime/engines/core/groupOfFinding.ts"
-import { EngineHealth } from "../../../runtime/engines/EngineHealth.ts"
+import { groupOfFinding } from "../../../engines/core/groupOfFinding.ts"
+import { EngineHealth } from "../../../engines/EngineHealth.ts"
 import type { LocalReplicas } from "./localReplicas.ts"
 
 /** Returns a function that gives the outages of the last background check. A report must not wait for the first one. */

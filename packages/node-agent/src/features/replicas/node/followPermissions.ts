@@ -1,9 +1,9 @@
 /** Finds the groups whose members the agents may not change, before a repair needs that. */
 import { Effect } from "effect"
 
+import { CurrentConfig } from "../../../config/CurrentConfig.ts"
 import { enginesOf } from "../../../config/sections/backendSchema.ts"
-import { CurrentConfig } from "../../../runtime/CurrentConfig.ts"
-import { Engines } from "../../../runtime/engines/Engines.ts"
+import { Engines } from "../../../engines/Engines.ts"
 import type { ReportReply } from "../model/nodeCalls.ts"
 import type { LocalNode, LocalReplicas } from "./localReplicas.ts"
 

@@ -6,7 +6,7 @@ import type { ReplicaIntent } from "@coterie/rebalancer/replicas"
 import { Effect, Fiber } from "effect"
 
 import { formatDuration } from "../../../config/configValues.ts"
-import { Failed, Refused, type ReplicaFailure } from "../../../runtime/replicaFailure.ts"
+import { Failed, Refused, type ReplicaFailure } from "../../../hosting/replicaFailure.ts"
 import { decodeLocalStates, toCancelled, toRetired, toStage } from "../model/core/lifecycle/codec.ts"
 import { proofByOrder } from "../model/core/lifecycle/mayDelete.ts"
 import { obeysStop } from "../model/core/lifecycle/mustStop.ts"

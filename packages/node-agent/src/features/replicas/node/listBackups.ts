@@ -2,8 +2,8 @@
 import { Membership } from "@coterie/membership"
 import { Clock, Effect, Struct } from "effect"
 
-import { delegate } from "../../../runtime/peers/delegate.ts"
-import { toSentence } from "../../../runtime/replicaFailure.ts"
+import { toSentence } from "../../../hosting/replicaFailure.ts"
+import { delegate } from "../../../peers/delegate.ts"
 import { Status } from "../../../runtime/status/Status.ts"
 import { listBackupsCall } from "../model/backupCalls.ts"
 import { markOf } from "../model/core/marks.ts"

@@ -2,8 +2,8 @@
 import { monotonicMillis } from "@coterie/membership"
 import { Deferred, Effect, Random, Result, Struct } from "effect"
 
+import type { ReplicaFailure } from "../../../hosting/replicaFailure.ts"
 import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
-import type { ReplicaFailure } from "../../../runtime/replicaFailure.ts"
 import type { GroupObserver, ObserverUpdates } from "../../groups/observe/GroupObserver.ts"
 import type { Settings } from "../config.ts"
 import { isBarred } from "../model/core/lifecycle/mayServe.ts"

@@ -3,8 +3,8 @@ import { createHash, randomUUID } from "node:crypto"
 
 import { Effect, Fiber } from "effect"
 
-import { hashing } from "../../../runtime/backups/hashing.ts"
-import { Failed, Refused, type ReplicaFailure } from "../../../runtime/replicaFailure.ts"
+import { hashing } from "../../../hosting/backups/hashing.ts"
+import { Failed, Refused, type ReplicaFailure } from "../../../hosting/replicaFailure.ts"
 import type { BootstrapCommand, RestoreCommand } from "../model/nodeCalls.ts"
 import type { Backup } from "./bootstrap.ts"
 import type { LocalNode } from "./localReplicas.ts"

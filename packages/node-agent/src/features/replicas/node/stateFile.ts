@@ -5,9 +5,9 @@ import { replaceFile } from "@coterie/membership/internal/replaceFile"
 import { Effect, type Schema } from "effect"
 
 import { AgentFailed } from "../../../AgentFailed.ts"
-import { ifMissing } from "../../../runtime/engines/attempt.ts"
-import { DiskUnavailable, failureFrom, tryTo } from "../../../runtime/replicaFailure.ts"
-import { decodeStored } from "../../../runtime/storedJson.ts"
+import { DiskUnavailable, failureFrom, tryTo } from "../../../hosting/replicaFailure.ts"
+import { ifMissing } from "../../../system/attempt.ts"
+import { decodeStored } from "../../../system/storedJson.ts"
 
 const failure = (detail: string) => new AgentFailed({ key: "node.stateFolder", detail })
 

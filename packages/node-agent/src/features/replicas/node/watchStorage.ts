@@ -3,7 +3,7 @@ import type { StorageReading } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
 import { Effect, Result } from "effect"
 
-import type { ReplicaFailure } from "../../../runtime/replicaFailure.ts"
+import type { ReplicaFailure } from "../../../hosting/replicaFailure.ts"
 import { keyOf, type Named } from "../model/core/Named.ts"
 import type { StorageOrder, StorageReport } from "../model/storageCalls.ts"
 import { baselineOf, storageState } from "./core/fragmentation.ts"

@@ -4,7 +4,7 @@
  */
 import { Effect } from "effect"
 
-import { messageOf } from "../../../runtime/engines/attempt.ts"
+import { messageOf } from "../../../system/attempt.ts"
 import type { ReplicaRequest } from "../model/coordinatorCalls.ts"
 import { keepsMajority, newIdentity, theVoters } from "../model/core/identity.ts"
 import { asRecovery, beganWithRecovery } from "../model/core/lifecycle/codec.ts"

@@ -1,7 +1,7 @@
 /** An operator declares that a replica's data is right, in spite of a mark or a finding. */
 import { Effect } from "effect"
 
-import { EngineHealth } from "../../../runtime/engines/EngineHealth.ts"
+import { EngineHealth } from "../../../engines/EngineHealth.ts"
 import { runIdOf } from "../health/Inspector.ts"
 import type { ClearRequest } from "../model/coordinatorCalls.ts"
 import { markKinds, markOf } from "../model/core/marks.ts"

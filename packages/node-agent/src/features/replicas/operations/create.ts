@@ -27,7 +27,7 @@ import { fewOf, listed } from "@coterie/election/rules"
 import { replicaName } from "@coterie/rebalancer/replicas"
 import { Effect, Random } from "effect"
 
-import { messageOf } from "../../../runtime/engines/attempt.ts"
+import { messageOf } from "../../../system/attempt.ts"
 import { powerCutRemedy } from "../findings/core/healthRules.ts"
 import type { CreateRequest } from "../model/coordinatorCalls.ts"
 import { isGroupName, union, withTombstone } from "../model/core/groupIds.ts"

@@ -5,7 +5,7 @@
 import { listed } from "@coterie/election/rules"
 import { Effect, Fiber, Option } from "effect"
 
-import { messageOf } from "../../../runtime/engines/attempt.ts"
+import { messageOf } from "../../../system/attempt.ts"
 import type { RestoreRequest } from "../model/coordinatorCalls.ts"
 import { union } from "../model/core/groupIds.ts"
 import { refuse } from "../model/errors.ts"

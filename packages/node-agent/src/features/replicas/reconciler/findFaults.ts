@@ -3,10 +3,10 @@ import type { MembersReading } from "@coterie/election"
 import type { GroupFacts } from "@coterie/rebalancer/replicas"
 import { Effect } from "effect"
 
-import { isCalled } from "../../../runtime/engines/core/answerStop.ts"
-import { lastingFault } from "../../../runtime/engines/core/lastingFault.ts"
-import { Failed } from "../../../runtime/replicaFailure.ts"
+import { isCalled } from "../../../engines/core/answerStop.ts"
+import { Failed } from "../../../hosting/replicaFailure.ts"
 import type { InspectingNode } from "../health/Inspector.ts"
+import { lastingFault } from "./core/lastingFault.ts"
 
 type Faults = Pick<GroupFacts, "damaged" | "mayNotLead"> & {
   /** By learner, the settings in which it differs from the voters. */

@@ -3,7 +3,7 @@ import type { MembersView } from "@coterie/election"
 import { nodeOfReplica } from "@coterie/rebalancer/replicas"
 import { Effect } from "effect"
 
-import { Refused, type ReplicaFailure } from "../../../runtime/replicaFailure.ts"
+import { Refused, type ReplicaFailure } from "../../../hosting/replicaFailure.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import { Turns } from "../../drain/Turns.ts"
 import { sendChange } from "../../groups/sendChange.ts"

@@ -1,8 +1,8 @@
 /** Deals with a voter that hangs: first its port is closed, and after `replaceAfter` its node restarts it. */
 import { Effect } from "effect"
 
-import { messageOf } from "../../../runtime/engines/attempt.ts"
 import { EventLog } from "../../../runtime/events/EventLog.ts"
+import { messageOf } from "../../../system/attempt.ts"
 import type { StepReply } from "../model/nodeCalls.ts"
 import type { CoordinatedGroup, GroupSnapshot } from "../state/core/groupStatus.ts"
 import type { GroupTools } from "./GroupTools.ts"

@@ -2,7 +2,7 @@
 import { monotonicMillis } from "@coterie/membership"
 import { Effect, FiberMap, Random } from "effect"
 
-import { Refused } from "../../../runtime/replicaFailure.ts"
+import { Refused } from "../../../hosting/replicaFailure.ts"
 import { isLater, type Origin } from "../model/core/identity.ts"
 import type { Assignment, GroupIdentity } from "../model/records.ts"
 import type { ClusterStatus } from "../scheduler/core/Round.ts"

@@ -28,8 +28,8 @@
 import { Membership, monotonicMillis, PeerCall } from "@coterie/membership"
 import { Effect, Schema } from "effect"
 
-import { delegate } from "../../../runtime/peers/delegate.ts"
-import type { ReplicaFailure } from "../../../runtime/replicaFailure.ts"
+import type { ReplicaFailure } from "../../../hosting/replicaFailure.ts"
+import { delegate } from "../../../peers/delegate.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import { keyOf, type Named } from "../model/core/Named.ts"
 import { named, type Records } from "../model/records.ts"

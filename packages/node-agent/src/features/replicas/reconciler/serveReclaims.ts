@@ -5,8 +5,8 @@
 import type { ChangeOutcome, GroupMembers, MembersView } from "@coterie/election"
 import { Duration, Effect, Fiber } from "effect"
 
-import { delegate } from "../../../runtime/peers/delegate.ts"
-import { Failed, fromSentence, toSentence } from "../../../runtime/replicaFailure.ts"
+import { Failed, fromSentence, toSentence } from "../../../hosting/replicaFailure.ts"
+import { delegate } from "../../../peers/delegate.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import type { InspectingNode } from "../health/Inspector.ts"
 import { storageCall, type StorageOrder } from "../model/storageCalls.ts"

@@ -4,7 +4,7 @@
  */
 import { Effect, Random, Result } from "effect"
 
-import { messageOf } from "../../../runtime/engines/attempt.ts"
+import { messageOf } from "../../../system/attempt.ts"
 import { Turns } from "../../drain/Turns.ts"
 import { movingReplica } from "../model/core/describeMove.ts"
 import { hasUnsettledRecovery, onProbation } from "../model/core/lifecycle/codec.ts"

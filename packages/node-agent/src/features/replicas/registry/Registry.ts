@@ -8,10 +8,10 @@ import { Context, Duration, Effect, Layer, Schema, Struct } from "effect"
 import { AgentFailed } from "../../../AgentFailed.ts"
 import { LeaderUnavailable } from "../../../api/problems.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
-import { makeChangeQueue } from "../../../runtime/election/changeQueue.ts"
-import { decodeStored } from "../../../runtime/storedJson.ts"
+import { decodeStored } from "../../../system/storedJson.ts"
 import { GroupChangeRefused } from "../model/errors.ts"
 import { RegistryEntry } from "../model/RegistryEntry.ts"
+import { makeChangeQueue } from "./changeQueue.ts"
 
 /** Stored data depends on this number, and on `pageOf`. */
 const pageCount = 16

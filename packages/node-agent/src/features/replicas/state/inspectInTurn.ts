@@ -7,8 +7,8 @@ import { driverIdOf } from "@coterie/election/rules"
 import { monotonicMillis } from "@coterie/membership"
 import { Array as Arr, Duration, Effect, Fiber, Result, Semaphore } from "effect"
 
-import type { EngineSession } from "../../../runtime/engines/EngineSession.ts"
-import { onRunningTime } from "../../../runtime/engines/runningTime.ts"
+import type { EngineSession } from "../../../engines/EngineSession.ts"
+import { onRunningTime } from "../../../engines/runningTime.ts"
 import { inspectWithin } from "../../../runtime/engines/shareReadings.ts"
 import { joinReadings, onlyOf, withGroupNamed } from "./core/platformReading.ts"
 

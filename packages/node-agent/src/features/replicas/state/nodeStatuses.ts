@@ -1,7 +1,7 @@
 /** Combines membership, the reports and the operators' decisions into the status of each node. */
 import type { Member } from "@coterie/membership"
 
-import { isDraining } from "../../../runtime/cluster/memberLabels.ts"
+import { isDraining } from "../../../peers/memberLabels.ts"
 import { type Contact, isGone } from "./collectReports.ts"
 import type { NodeStatus } from "./core/ClusterState.ts"
 import type { Backoff } from "./core/GroupProgress.ts"

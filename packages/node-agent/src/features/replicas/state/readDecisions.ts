@@ -2,8 +2,8 @@
 import { nodeOfReplica } from "@coterie/rebalancer/replicas"
 import { Effect, Result } from "effect"
 
-import { isUnlisted } from "../../../runtime/agents/keepList.ts"
-import { PeerNetwork } from "../../../runtime/cluster/PeerNetwork.ts"
+import { isUnlisted } from "../../../peers/agents/keepList.ts"
+import { PeerNetwork } from "../../../peers/PeerNetwork.ts"
 import { openIntents } from "../../drain/intents/Intents.ts"
 import { ownDrains } from "../../drain/intents/Turn.ts"
 import { Overrides } from "../../drain/Overrides.ts"

@@ -12,9 +12,9 @@ import { Membership, PeerCall, PeerCalls } from "@coterie/membership"
 import { replaceFile } from "@coterie/membership/internal/replaceFile"
 import { Clock, Effect, Schema, Semaphore } from "effect"
 
-import { ifMissing } from "../../../runtime/engines/attempt.ts"
-import { gather, livingAgents } from "../../../runtime/peers/gather.ts"
-import { Failed, toSentence, tryTo } from "../../../runtime/replicaFailure.ts"
+import { Failed, toSentence, tryTo } from "../../../hosting/replicaFailure.ts"
+import { gather, livingAgents } from "../../../peers/gather.ts"
+import { ifMissing } from "../../../system/attempt.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import { hashOfCa } from "./clientCaFile.ts"
 

@@ -5,7 +5,7 @@
 import type { Replica } from "@coterie/rebalancer"
 import { Effect, Queue } from "effect"
 
-import { warnOf } from "../../../runtime/replicaFailure.ts"
+import { warnOf } from "../../../hosting/replicaFailure.ts"
 import { tenancyKey } from "../model/core/groupSettings.ts"
 import { keyOf } from "../model/core/Named.ts"
 import type { Tenancy } from "../model/records.ts"

@@ -3,9 +3,9 @@ import { createHash } from "node:crypto"
 
 import { Clock, Effect } from "effect"
 
+import { certificatesIn } from "../../../config/files/certificates.ts"
 import { plainLines } from "../../../config/files/readArmoured.ts"
-import { certificatesIn } from "../../../runtime/credentials/certificates.ts"
-import { Refused } from "../../../runtime/replicaFailure.ts"
+import { Refused } from "../../../hosting/replicaFailure.ts"
 
 /** Enough for a rotation between two large CAs, and small enough for a URL. */
 const bytesMax = 8192

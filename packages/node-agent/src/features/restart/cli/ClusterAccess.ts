@@ -2,7 +2,7 @@
 import type { Duration, Effect } from "effect"
 
 import type { CliFailure } from "../../../cli/exit.ts"
-import type { HandOverFailed, Move } from "../../../runtime/engines/HandOver.ts"
+import type { HandOverFailed, Move } from "../../../engines/HandOver.ts"
 import type { RestartRequest, Turn, View } from "../core/RestartRequest.ts"
 import type { RestartProgress } from "../responses.ts"
 import type { NotYet } from "./waiting.ts"

@@ -2,8 +2,8 @@
 import type { ReplicaGroup } from "@coterie/election"
 import { fewOf, findingKey, groupName } from "@coterie/election/rules"
 
-import { diagnose } from "../../../runtime/engines/core/diagnose.ts"
-import { titleOf } from "../../../runtime/engines/core/leadership.ts"
+import { diagnose } from "../../../engines/core/diagnose.ts"
+import { titleOf } from "../../../engines/core/leadership.ts"
 import { type KeySample, missingKeys, uptimeIn } from "./missingKeys.ts"
 import type { TurnResult, Sample, View } from "./RestartRequest.ts"
 

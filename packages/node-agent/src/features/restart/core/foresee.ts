@@ -1,7 +1,7 @@
 /** Predicts readings for planning. No command is ever run on the basis of a prediction. */
 import type { EngineReading, Finding, ReplicaCopy, ReplicaGroup } from "@coterie/election"
 
-import { survives, votersOf } from "../../../runtime/engines/core/survival.ts"
+import { survives, votersOf } from "../../../engines/core/survival.ts"
 import type { View } from "./RestartRequest.ts"
 
 /**

@@ -1,7 +1,7 @@
 /** What the diagnosis says about a node for which a restart is waiting. */
 import type { EngineReading, Finding } from "@coterie/election"
 
-import { diagnose } from "../../../runtime/engines/core/diagnose.ts"
+import { diagnose } from "../../../engines/core/diagnose.ts"
 import type { Sample } from "./RestartRequest.ts"
 
 /** Until then, a node that is down or behind is only restarting. */

@@ -5,11 +5,11 @@
 import type { EngineReading, Finding } from "@coterie/election"
 import { fewOf, findingKey } from "@coterie/election/rules"
 
-import { isCalled } from "../../../runtime/engines/core/answerStop.ts"
-import { diagnose } from "../../../runtime/engines/core/diagnose.ts"
-import { titleOf } from "../../../runtime/engines/core/leadership.ts"
-import { findingsOf } from "../../../runtime/engines/core/okToStop.ts"
-import { isWaived, mayBeIgnored } from "../../../runtime/engines/core/waivers.ts"
+import { isCalled } from "../../../engines/core/answerStop.ts"
+import { diagnose } from "../../../engines/core/diagnose.ts"
+import { titleOf } from "../../../engines/core/leadership.ts"
+import { findingsOf } from "../../../engines/core/okToStop.ts"
+import { isWaived, mayBeIgnored } from "../../../engines/core/waivers.ts"
 import type { RestartRequest, Sample } from "./RestartRequest.ts"
 
 /** A difference between the cluster now and at the start. */

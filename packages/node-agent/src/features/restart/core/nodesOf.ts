@@ -1,9 +1,9 @@
 /** Derives the nodes to restart from the readings. */
 import type { EngineMember, EngineReading, ReplicaGroup } from "@coterie/election"
 
-import type { NamedReading } from "../../../runtime/engines/core/chooseReadings.ts"
-import { advertisedHost, joinHosts, resolvedAddressesOf } from "../../../runtime/engines/core/hosts.ts"
-import { groupNames, placeOf } from "../../../runtime/engines/core/survival.ts"
+import type { NamedReading } from "../../../engines/core/chooseReadings.ts"
+import { advertisedHost, joinHosts, resolvedAddressesOf } from "../../../engines/core/hosts.ts"
+import { groupNames, placeOf } from "../../../engines/core/survival.ts"
 import type { RestartNode } from "../responses.ts"
 
 /** The group under a name that no other engine's group has. */

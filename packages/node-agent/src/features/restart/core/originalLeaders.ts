@@ -1,6 +1,6 @@
 /** Who led the groups before a restart. */
-import { titleOf } from "../../../runtime/engines/core/leadership.ts"
-import { groupNames } from "../../../runtime/engines/core/survival.ts"
+import { titleOf } from "../../../engines/core/leadership.ts"
+import { groupNames } from "../../../engines/core/survival.ts"
 import type { RestartRequest, View } from "./RestartRequest.ts"
 
 type Leaders = RestartRequest["originalLeaders"]

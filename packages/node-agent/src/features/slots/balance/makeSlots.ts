@@ -14,7 +14,6 @@ import {
   ValkeyFailover,
   ValkeyServers
 } from "../../../engines/valkey/driver/valkey.ts"
-import { watchServers } from "../../../engines/valkey/health/watchServers.ts"
 import { EventLog } from "../../../runtime/events/EventLog.ts"
 import { onReload } from "../../../runtime/reload/Reloader.ts"
 import { isWithin } from "../../../runtime/reload/settings.ts"
@@ -26,6 +25,7 @@ import type { SlotsConfig } from "../config.ts"
 import { agentMarks } from "../core/agentMarks.ts"
 import { drainingShards, type Drains } from "../core/shardDrains.ts"
 import type { Slots } from "../Slots.ts"
+import { watchServers } from "../watchServers.ts"
 import { noteMigrations } from "./migrationNotice.ts"
 import { type OrderedPlacement, orderedPlacement } from "./orderedPlacement.ts"
 import { startSlotLoop } from "./slotLoop.ts"

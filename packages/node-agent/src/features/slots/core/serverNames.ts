@@ -1,7 +1,7 @@
 /** Which server of a Valkey Cluster a name means: that of an agent, or an address. */
 import { colocatedMember } from "../../../core/colocatedMember.ts"
+import { serverLabel } from "../../../core/labels.ts"
 import { type PlacedServer, serversIn, type Topology } from "../../../engines/valkey/health/core/topology.ts"
-import { serverLabel } from "../../../runtime/cluster/core/labels.ts"
 
 /**
  * The servers that a name means: the server of that agent, or the server with that address. An agent of an earlier

@@ -2,8 +2,8 @@
 import { Membership } from "@coterie/membership"
 import { Effect } from "effect"
 
+import { noServer, serverLabel } from "../../../core/labels.ts"
 import type { Shard } from "../../../engines/valkey/health/core/topology.ts"
-import { noServer, serverLabel } from "../../../runtime/cluster/core/labels.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import type { Workload } from "../../drain/responses.ts"

@@ -3,14 +3,14 @@ import { shellLine } from "@coterie/election/rules"
 import { Effect, Option } from "effect"
 
 import { NotThere } from "../../../api/problems.ts"
-import { EngineHealth, findingsOf } from "../../../runtime/engines/EngineHealth.ts"
+import { EngineHealth, findingsOf } from "../../../engines/EngineHealth.ts"
 import type {
   EnginePrimaries,
   PrimariesHost,
   PrimariesReading,
   PrimaryGroup,
   WantedFailover
-} from "../../../runtime/engines/EnginePrimaries.ts"
+} from "../../../engines/EnginePrimaries.ts"
 import { Slots } from "../Slots.ts"
 import { shardExplainer } from "./core/explainPrimaries.ts"
 import { judgeFailovers, placePrimaries, type Promotion } from "./core/placePrimaries.ts"

@@ -2,10 +2,10 @@
 import { Membership, PeerCall } from "@coterie/membership"
 import { Effect, Schema } from "effect"
 
+import { NotPromoted } from "../../../engines/EnginePrimaries.ts"
 import type { ValkeyFailover } from "../../../engines/valkey/driver/valkey.ts"
-import { PeerNetwork } from "../../../runtime/cluster/PeerNetwork.ts"
-import { NotPromoted } from "../../../runtime/engines/EnginePrimaries.ts"
-import { gather, livingAgents } from "../../../runtime/peers/gather.ts"
+import { gather, livingAgents } from "../../../peers/gather.ts"
+import { PeerNetwork } from "../../../peers/PeerNetwork.ts"
 import type { Role } from "./core/shardRoles.ts"
 
 /**

@@ -1,7 +1,7 @@
 /** Decides which of a platform's groups a background check inspects: those that have changed, and a few others in turn. */
 import { driverIdOf } from "@coterie/election/rules"
 
-import type { GroupsSeen } from "./chooseReadings.ts"
+import type { GroupsSeen } from "../../../engines/core/chooseReadings.ts"
 
 /** What the agents have observed of each group, and since when. */
 export type Observed = ReadonlyMap<string, { readonly text: string; readonly sinceMillis: number }>

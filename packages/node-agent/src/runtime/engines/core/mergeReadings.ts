@@ -2,8 +2,8 @@
 import type { EngineMember, EngineReading, ReplicaCopy, ReplicaGroup } from "@coterie/election"
 import { fewOf, findingKey } from "@coterie/election/rules"
 
-import { advertisedHost, joinHosts } from "./hosts.ts"
-import { titleOf } from "./leadership.ts"
+import { advertisedHost, joinHosts } from "../../../engines/core/hosts.ts"
+import { titleOf } from "../../../engines/core/leadership.ts"
 
 /** The members whose silence may be due to the way from here. One that loads, or is of another cluster, has answered. */
 export const unreachedMembers = ({ members }: EngineReading): ReadonlyArray<EngineMember> =>

@@ -5,7 +5,7 @@
 import type { Finding } from "@coterie/election"
 import { findingKey, resolve } from "@coterie/election/rules"
 
-import { sentenceOf } from "./sentencesOf.ts"
+import { sentenceOf } from "../../../core/sentencesOf.ts"
 
 type Related = Finding & { readonly role?: string | undefined }
 

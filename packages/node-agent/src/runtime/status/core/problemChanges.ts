@@ -5,7 +5,7 @@
 import type { Finding } from "@coterie/election"
 import { findingKey } from "@coterie/election/rules"
 
-import { sentenceOf } from "./sentencesOf.ts"
+import { sentenceOf } from "../../../core/sentencesOf.ts"
 
 /** The result of one check. */
 export interface Checked {

@@ -1,9 +1,9 @@
 /** The problems that every agent can have, whatever its features. */
 import { listed, rule, type RuleInfo, shellLine } from "@coterie/election/rules"
 
+import { lagMillisMax, type LivenessCheck } from "../../../core/liveness.ts"
 import { credentialRules } from "../../credentials/core/rules.ts"
 import { noLeaderRule } from "../../election/core/leaderless.ts"
-import { lagMillisMax, type LivenessCheck } from "../../health/core/liveness.ts"
 
 /** A case that concerns an agent or a feature, and no member of an engine. */
 export const about = (subject: string) => ({ members: [], subject })

@@ -1,6 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 
-import { type AccessRules, type Asking, neededRole, refusalOf, roles } from "../../../../src/api/guard/core/access.ts"
+import { type AccessRules, type Asking, neededRole, refusalOf } from "../../../../src/api/guard/core/access.ts"
+import { roles } from "../../../../src/core/roles.ts"
 
 const local: Asking = {
   method: "POST",

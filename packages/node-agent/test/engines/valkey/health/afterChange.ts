@@ -1,7 +1,7 @@
 /** What the diagnosis says about a recorded cluster that a test has changed. */
+import { sentenceOf } from "../../../../src/core/sentencesOf.ts"
+import { diagnose } from "../../../../src/engines/core/diagnose.ts"
 import { clusterReading } from "../../../../src/engines/valkey/driver/valkey.ts"
-import { diagnose } from "../../../../src/runtime/engines/core/diagnose.ts"
-import { sentenceOf } from "../../../../src/runtime/status/core/sentencesOf.ts"
 import { type Recorded, recorded } from "./recorded.ts"
 
 /** Changes a recorded cluster. */

@@ -20,6 +20,8 @@ import {
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Duration, Effect, Layer, Redacted } from "effect"
 
+import { diagnose } from "../../../../src/engines/core/diagnose.ts"
+import { okToStop } from "../../../../src/engines/core/okToStop.ts"
 import {
   clusterReading,
   inspectCluster,
@@ -27,8 +29,6 @@ import {
   ValkeySurvey
 } from "../../../../src/engines/valkey/driver/valkey.ts"
 import { rearrange } from "../../../../src/engines/valkey/health/core/rearrange.ts"
-import { diagnose } from "../../../../src/runtime/engines/core/diagnose.ts"
-import { okToStop } from "../../../../src/runtime/engines/core/okToStop.ts"
 
 const makes = [
   { engine: "valkey" as const, client: "valkey-cli", start: startValkeyCluster },

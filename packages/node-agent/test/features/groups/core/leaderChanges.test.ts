@@ -1,5 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 
+import type { GroupView } from "../../../../src/engines/groups/core/groupView.ts"
 import {
   causeOf,
   leaderChanges,
@@ -8,7 +9,6 @@ import {
   leadersOf
 } from "../../../../src/features/groups/core/leaderChanges.ts"
 import type { HandOver } from "../../../../src/features/groups/history/LeaderChange.ts"
-import type { GroupView } from "../../../../src/runtime/engines/groups/core/groupView.ts"
 
 const led = (leaders: Readonly<Record<string, string | undefined>>): ReadonlyArray<GroupView> =>
   Object.entries(leaders).map(([group, leader]) => ({

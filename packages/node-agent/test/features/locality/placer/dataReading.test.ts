@@ -3,9 +3,9 @@ import { assert, it } from "@effect/vitest"
 import { Context, Duration, Effect } from "effect"
 import { TestClock } from "effect/testing"
 
+import { EngineHealth } from "../../../../src/engines/EngineHealth.ts"
 import { makeDataReading } from "../../../../src/features/locality/placer/dataReading.ts"
 import { Health } from "../../../../src/Health.ts"
-import { EngineHealth } from "../../../../src/runtime/engines/EngineHealth.ts"
 
 const readerWith = ({ state = "Serving", thorough }) =>
   Effect.provideContext(

@@ -2,8 +2,8 @@ import { Membership } from "@coterie/membership"
 import { assert, it } from "@effect/vitest"
 import { Effect, References } from "effect"
 
+import { HandOverFailed } from "../../../../src/engines/HandOver.ts"
 import { makeHandOvers } from "../../../../src/features/primaries/byRank/makeHandOvers.ts"
-import { HandOverFailed } from "../../../../src/runtime/engines/HandOver.ts"
 
 const group = { name: "main", term: 3 }
 const run = () => new HandOverFailed({ kind: "unknown", detail: "run CLIENT UNPAUSE" })

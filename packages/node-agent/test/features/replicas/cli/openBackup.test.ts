@@ -6,7 +6,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 
 import { openBackup } from "../../../../src/features/replicas/cli/backupFile/openBackup.ts"
-import { describeName, originByName } from "../../../../src/runtime/backups/describeBackup.ts"
+import { describeName, originByName } from "../../../../src/hosting/backups/describeBackup.ts"
 import { temporaryFolder } from "../../../temporaryFolder.ts"
 
 const failureOf = <A, R>(work: Effect.Effect<A, Error, R>) => Effect.map(Effect.flip(work), ({ message }) => message)

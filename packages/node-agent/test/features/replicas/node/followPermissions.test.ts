@@ -1,9 +1,9 @@
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 
+import { CurrentConfig } from "../../../../src/config/CurrentConfig.ts"
+import { Engines } from "../../../../src/engines/Engines.ts"
 import { followPermissions } from "../../../../src/features/replicas/node/followPermissions.ts"
-import { CurrentConfig } from "../../../../src/runtime/CurrentConfig.ts"
-import { Engines } from "../../../../src/runtime/engines/Engines.ts"
 
 it.effect(
   "checks an idle group's permissions at every fourth poll, since one check may miss a denial",

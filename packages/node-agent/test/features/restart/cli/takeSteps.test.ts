@@ -4,10 +4,10 @@ import { Duration, Effect } from "effect"
 import { TestConsole } from "effect/testing"
 
 import { CliFailure, exitCode } from "../../../../src/cli/exit.ts"
+import { HandOverFailed } from "../../../../src/engines/HandOver.ts"
 import { takeSteps } from "../../../../src/features/restart/cli/takeSteps.ts"
 import { nodesOf } from "../../../../src/features/restart/core/nodesOf.ts"
 import { requestOf } from "../../../../src/features/restart/core/requestOf.ts"
-import { HandOverFailed } from "../../../../src/runtime/engines/HandOver.ts"
 import { plainTerms } from "../core/simulatedEngine.ts"
 
 /** `n1` restarts. It is silent without a run id. */

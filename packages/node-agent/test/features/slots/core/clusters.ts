@@ -2,8 +2,8 @@
  * Small clusters for the rules about drains and findings. A server's address is its id with a port; `a1` and `a2` share
  * no host.
  */
+import { serverLabel } from "../../../../src/core/labels.ts"
 import type { AgentMember, Shard } from "../../../../src/engines/valkey/health/core/topology.ts"
-import { serverLabel } from "../../../../src/runtime/cluster/core/labels.ts"
 
 /** A shard whose first server is its primary; a server that ends with `!` is a primary that has failed. */
 export const shard = (slots: number, ...names: ReadonlyArray<string>): Shard => {

@@ -2,10 +2,10 @@ import { Membership } from "@coterie/membership"
 import { assert, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"
 
+import { EngineHealth } from "../../../../src/engines/EngineHealth.ts"
 import { clusterPrimaries } from "../../../../src/features/slots/primaries/clusterPrimaries.ts"
 import { Slots } from "../../../../src/features/slots/Slots.ts"
-import { PeerNetwork } from "../../../../src/runtime/cluster/PeerNetwork.ts"
-import { EngineHealth } from "../../../../src/runtime/engines/EngineHealth.ts"
+import { PeerNetwork } from "../../../../src/peers/PeerNetwork.ts"
 import { recorded } from "../../../engines/valkey/health/recorded.ts"
 
 /** A recorded Cluster with two primaries in zone x. Only a2 can take a primary to zone z. */

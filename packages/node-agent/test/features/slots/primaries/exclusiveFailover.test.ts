@@ -3,8 +3,8 @@ import { assert, it } from "@effect/vitest"
 import { Effect, Latch, References } from "effect"
 
 import { makeExclusiveFailover } from "../../../../src/features/slots/primaries/exclusiveFailover.ts"
-import { versionLabel } from "../../../../src/runtime/cluster/memberLabels.ts"
-import { PeerNetwork } from "../../../../src/runtime/cluster/PeerNetwork.ts"
+import { versionLabel } from "../../../../src/peers/memberLabels.ts"
+import { PeerNetwork } from "../../../../src/peers/PeerNetwork.ts"
 
 const members = ["n1", "n2"].map((id) => ({ id, state: "alive", metadata: { [versionLabel]: "1" } }))
 

@@ -1,11 +1,11 @@
 import { assert, describe, it } from "@effect/vitest"
 
+import { sentenceOf } from "../../../../src/core/sentencesOf.ts"
+import { diagnose } from "../../../../src/engines/core/diagnose.ts"
+import { groupsReading } from "../../../../src/engines/groups/groupsReading.ts"
 import { checkAgents } from "../../../../src/features/groups/checkAgents.ts"
 import type { ClusterView } from "../../../../src/features/groups/core/clusterView.ts"
-import { diagnose } from "../../../../src/runtime/engines/core/diagnose.ts"
-import { groupsReading } from "../../../../src/runtime/engines/groups/groupsReading.ts"
 import { applyCheck, noProblems } from "../../../../src/runtime/status/core/problemChanges.ts"
-import { sentenceOf } from "../../../../src/runtime/status/core/sentencesOf.ts"
 import { blind, gone, observation, situation } from "../../../features/groups/core/observations.ts"
 
 /** The events, and the metric after each look, when each situation lasts for two looks. */

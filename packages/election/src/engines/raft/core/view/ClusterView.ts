@@ -1,6 +1,6 @@
 /** The view of one Raft cluster, and what can be read from it. */
+import { quorumSize } from "../../../../core/quorumSize.ts"
 import type { MemberSilence, ReplicaCopy } from "../../../../EngineReading.ts"
-import { quorumSize } from "../../../../leadership/core/quorumSize.ts"
 import type { ListedMember, NodeState, PeerPort, RaftSurvey } from "../../RaftSurvey.ts"
 import { isLocalOnly, isLoopback } from "../addresses.ts"
 import type { Progress } from "../progressOf.ts"

@@ -1,5 +1,5 @@
 /** Nodes that do not find each other: they have moved, are cut off, or have formed no cluster together. */
-import { quorumSize } from "../../../../leadership/core/quorumSize.ts"
+import { quorumSize } from "../../../../core/quorumSize.ts"
 import { listed } from "../../../diagnosis/core/names.ts"
 import { type Detection, rule } from "../../../diagnosis/core/rule.ts"
 import { isLocalOnly } from "../../../raft/core/addresses.ts"

@@ -1,6 +1,7 @@
 /** A waiting contender reads the lease. It notes when the lease last changed, and whether the store has lost it. */
+import type { Lease } from "../../../../stores/LeaseStore.ts"
 import { isCovered } from "../cover.ts"
-import type { ContenderState, Lease } from "../leaseContenderState.ts"
+import type { ContenderState } from "../leaseContenderState.ts"
 
 /** Records the lease that a read has returned. */
 export const seen = (state: ContenderState, lease: Lease | undefined, nowMillis: number): ContenderState => {

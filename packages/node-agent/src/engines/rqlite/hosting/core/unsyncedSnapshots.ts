@@ -1,5 +1,5 @@
 import { isWithin } from "../../../../core/releases.ts"
-import type { UnsyncedSnapshots } from "../../../../runtime/engines/EngineHosting.ts"
+import type { UnsyncedSnapshots } from "../../../EngineHosting.ts"
 
 /**
  * rqlite syncs its snapshots and its checkpoints since 9.3.20. Since 9.2, a start keeps the live database instead of

@@ -6,8 +6,8 @@
 import type { EngineMember, EngineReading } from "@coterie/election"
 import { quorumSize } from "@coterie/election/rules"
 
-import type { Rearrange } from "../../../../runtime/engines/core/sharedFacts.ts"
-import { type FailureDomain, placeOf } from "../../../../runtime/engines/core/survival.ts"
+import type { Rearrange } from "../../../core/sharedFacts.ts"
+import { type FailureDomain, placeOf } from "../../../core/survival.ts"
 import { type Client, clientFor, clusterCommand, serverCommand } from "../../driver/core/valkeyCommands.ts"
 
 /** For each shard, the servers that may lead it, with its primary first. */

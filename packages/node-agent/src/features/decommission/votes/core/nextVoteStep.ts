@@ -2,7 +2,7 @@
 import { listed, quorumSize } from "@coterie/election/rules"
 
 import { crowdedZone } from "../../../../core/crowdedZone.ts"
-import { type AgentList, hasSurplus, hasVacancy, voterIds } from "../../../../runtime/agents/core/ownList.ts"
+import { type AgentList, hasSurplus, hasVacancy, voterIds } from "../../../../peers/agents/core/ownList.ts"
 
 /** An agent that has just responded. */
 export interface Candidate {

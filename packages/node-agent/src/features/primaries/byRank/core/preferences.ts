@@ -2,7 +2,7 @@
 import type { EngineReading, ReplicaCopy, ReplicaGroup } from "@coterie/election"
 import { listed, whyMayNotLead } from "@coterie/election/rules"
 
-import type { PendingFailover, PrimaryGroup } from "../../../../runtime/engines/EnginePrimaries.ts"
+import type { PendingFailover, PrimaryGroup } from "../../../../engines/EnginePrimaries.ts"
 import type { LeaderChange } from "../../../groups/history/LeaderChange.ts"
 
 /** A handover that would bring the primary to a better server. */

@@ -6,7 +6,7 @@ import type { DatabaseSync } from "node:sqlite"
 
 import { getBOMEncoding, legacyHookDecode } from "@exodus/bytes/encoding-lite.js"
 
-import { codeOf } from "../../../../runtime/engines/attempt.ts"
+import { codeOf } from "../../../../system/attempt.ts"
 import { splitStatements, type Statement } from "./core/statements.ts"
 
 /** Judges a file by its first bytes. */

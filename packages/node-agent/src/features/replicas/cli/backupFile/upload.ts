@@ -8,7 +8,7 @@ import { HttpClient, HttpClientRequest } from "effect/http"
 import { type CliFailure, usageError } from "../../../../cli/exit.ts"
 import { note } from "../../../../cli/print/output.ts"
 import { readSecret } from "../../../../config/files/readSecret.ts"
-import { describeName, originByName } from "../../../../runtime/backups/describeBackup.ts"
+import { describeName, originByName } from "../../../../hosting/backups/describeBackup.ts"
 import { loginHeader, originHeader } from "../../api/routes.ts"
 import { openBackup } from "./openBackup.ts"
 

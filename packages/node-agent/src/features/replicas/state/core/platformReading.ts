@@ -6,7 +6,7 @@ import type { EngineMember, EngineReading, Finding, Unchecked } from "@coterie/e
 import { driverIdOf, fewOf } from "@coterie/election/rules"
 import { nodeOfReplica } from "@coterie/rebalancer/replicas"
 
-import type { ReadingScope } from "../../../../runtime/engines/EngineHealth.ts"
+import type { ReadingScope } from "../../../../engines/EngineHealth.ts"
 import { isSuspended } from "../../model/core/groupSettings.ts"
 import { isBarred } from "../../model/core/lifecycle/mayServe.ts"
 import { isWithdrawn, votersKnownTo } from "../../model/core/lifecycle/ReplicaState.ts"

@@ -2,7 +2,7 @@
 import type { Finding } from "@coterie/election"
 import { listed } from "@coterie/election/rules"
 
-import type { PendingFailover } from "../../../../runtime/engines/EnginePrimaries.ts"
+import type { PendingFailover } from "../../../../engines/EnginePrimaries.ts"
 import { judgeFailovers } from "./placePrimaries.ts"
 import type { Replica, ShardRoles } from "./shardRoles.ts"
 

@@ -1,5 +1,5 @@
 /** The failovers between two readings, whoever caused them. */
-import type { SeenFailover } from "../../../../runtime/engines/EnginePrimaries.ts"
+import type { SeenFailover } from "../../../../engines/EnginePrimaries.ts"
 import type { ShardRoles } from "./shardRoles.ts"
 
 /** A new primary counts only if it was a replica before. A primary that got its slots by a migration does not. */

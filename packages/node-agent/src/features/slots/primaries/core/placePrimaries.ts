@@ -2,8 +2,8 @@
  * Which failovers place the primaries better. The goals, in their order: no host or zone holds enough primaries to stop
  * the cluster; zones hold equally many; hosts hold equally many; the preferred zone holds as many as possible.
  */
+import { type FailureDomain, placeOf } from "../../../../engines/core/survival.ts"
 import { primariesMax } from "../../../../engines/valkey/health/core/rearrange.ts"
-import { type FailureDomain, placeOf } from "../../../../runtime/engines/core/survival.ts"
 import type { Replica, Role, ShardRoles } from "./shardRoles.ts"
 
 /** A failover that placement wants. */

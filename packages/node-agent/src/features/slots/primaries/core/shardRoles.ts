@@ -2,8 +2,8 @@
 import type { EngineMember, EngineReading, ReplicaGroup } from "@coterie/election"
 import { whyMayNotLead } from "@coterie/election/rules"
 
+import { factsBlocking } from "../../../../engines/core/unreadFacts.ts"
 import type { ClusterFacts } from "../../../../engines/valkey/driver/valkey.ts"
-import { factsBlocking } from "../../../../runtime/engines/core/unreadFacts.ts"
 
 type Shard = ClusterFacts["shards"][number]
 type Server = ClusterFacts["servers"][number]

@@ -2,9 +2,9 @@ import { Duration, Effect, Fiber } from "effect"
 import { TestClock } from "effect/testing"
 import { assert, describe, it } from "vitest"
 
+import { diagnose } from "../../../../../src/engines/core/diagnose.ts"
+import { okToStop } from "../../../../../src/engines/core/okToStop.ts"
 import { clusterReading, inspectCluster } from "../../../../../src/engines/valkey/driver/valkey.ts"
-import { diagnose } from "../../../../../src/runtime/engines/core/diagnose.ts"
-import { okToStop } from "../../../../../src/runtime/engines/core/okToStop.ts"
 import { type Change, findingsAfter, forgetsA2, readingAfter } from "../afterChange.ts"
 import { type Recorded, recorded } from "../recorded.ts"
 

@@ -1,7 +1,7 @@
 import { assert, it } from "vitest"
 
-import { diagnose } from "../../../../../src/runtime/engines/core/diagnose.ts"
-import { okToStop } from "../../../../../src/runtime/engines/core/okToStop.ts"
+import { diagnose } from "../../../../../src/engines/core/diagnose.ts"
+import { okToStop } from "../../../../../src/engines/core/okToStop.ts"
 import { type Change, readingAfter } from "../afterChange.ts"
 import type { Recorded } from "../recorded.ts"
 

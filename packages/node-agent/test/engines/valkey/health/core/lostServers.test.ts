@@ -1,6 +1,6 @@
 import { assert, describe, it } from "vitest"
 
-import { okToStop } from "../../../../../src/runtime/engines/core/okToStop.ts"
+import { okToStop } from "../../../../../src/engines/core/okToStop.ts"
 import { type Change, findingsAfter, forgetsA2, readingAfter } from "../afterChange.ts"
 import type { Recorded } from "../recorded.ts"
 

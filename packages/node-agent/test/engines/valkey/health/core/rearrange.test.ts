@@ -2,9 +2,9 @@ import type { EngineReading } from "@coterie/election"
 import * as fc from "fast-check"
 import { assert, describe, it } from "vitest"
 
+import { sentencesOf } from "../../../../../src/core/sentencesOf.ts"
+import { diagnose } from "../../../../../src/engines/core/diagnose.ts"
 import { rearrange } from "../../../../../src/engines/valkey/health/core/rearrange.ts"
-import { diagnose } from "../../../../../src/runtime/engines/core/diagnose.ts"
-import { sentencesOf } from "../../../../../src/runtime/status/core/sentencesOf.ts"
 
 /** For each shard the addresses of its servers, the primary first. An address is its server's id too. */
 type Layout = ReadonlyArray<ReadonlyArray<string>>

@@ -1,6 +1,6 @@
 import { assert, it } from "@effect/vitest"
 
-import { okToStop } from "../../../../../src/runtime/engines/core/okToStop.ts"
+import { okToStop } from "../../../../../src/engines/core/okToStop.ts"
 import { findingsAfter, readingAfter } from "../afterChange.ts"
 
 it.each([
