@@ -90,7 +90,7 @@ describe("repository", () => {
   it("names a kind of engine only in that engine's folder of the agent", () => {
     // A `feature.ts` lists its engines, only one engine has slots, `compat` has the typed client, and a stored operation has a field that is named after one.
     const exempt =
-      /\/src\/(engines\/\w+\/|compat\/|features\/slots\/|features\/\w+\/feature\.ts|features\/drain\/intents\/Operation\.ts)/
+      /\/src\/(engines\/(?!core\/|groups\/)\w+\/|compat\/|features\/slots\/|features\/\w+\/feature\.ts|features\/drain\/intents\/Operation\.ts)/
     const kinds = sources.flatMap(
       (path) => /^packages\/node-agent\/src\/engines\/(\w+)\/engine\.ts$/.exec(path)?.[1] ?? []
     )
