@@ -168,7 +168,7 @@ function make(options: ShardKindOptions & { readonly rpcs?: AnyRpcGroup }): unkn
   const members =
     methods === undefined
       ? { ...calls, ...kindHandlers(codecs) }
-      : { read: calls.read, ...entityCalls(methods, key), ...kindEntities(methods) }
+      : { read: calls.read, ...entityCalls(methods, key), ...kindEntities(methods, shards) }
   const kind = { name, shards, ...members, ...layers }
   // The key is a function, whose own `name` cannot be assigned.
   Object.setPrototypeOf(kind, key)

@@ -90,7 +90,15 @@ export { ShardLease, ShardLost, type ShardQuestion } from "./shards/model/ShardL
 export type { ShardStreamOptions, ShardSubscription } from "./shards/model/ShardQuestion.ts"
 export { type ShardRead, ShardReadFailed, type ShardReadOptions } from "./shards/model/ShardRead.ts"
 export { type EntityKind, type RunOf, ShardKind, type ShardKindState, type ShardsOf } from "./ShardKind.ts"
-export type { EntityClient, EntityHandlers, EntityKindOptions, EntityOptions } from "./shards/kinds/entities/Methods.ts"
+export type {
+  AlarmOptions,
+  AlarmTime,
+  EntityAlarm,
+  EntityClient,
+  EntityHandlers,
+  EntityKindOptions,
+  EntityOptions
+} from "./shards/kinds/entities/Methods.ts"
 export type { ShardKindService } from "./shards/kinds/kindClient.ts"
 export type { KindLayer } from "./shards/kinds/kindLayers.ts"
 export type { ShardKindOptions } from "./shards/kinds/Messages.ts"

@@ -41,6 +41,8 @@ export interface NoAnswer {
   readonly _tag: "Retry" | "NotRun" | "Unknown"
   readonly code: NonNullable<ShardCallFailed["code"]>
   readonly detail: string
+  /** Set at the caller, if its connection to the owner has broken. */
+  readonly isAbrupt?: true
 }
 
 /** What became of an attempt. */

@@ -38,7 +38,7 @@ import {
   unsendableQuestion
 } from "./openRequests.ts"
 import { Slab } from "./Slab.ts"
-import { type CallerSpan, isTraced, type NamedCall, propagated } from "./spans.ts"
+import { type CallerSpan, isTraced, type NamedCall, propagated, spanAttributes } from "./spans.ts"
 import {
   decodeAnnotated,
   decodeAnnotatedThrown,
@@ -80,6 +80,8 @@ export interface CallerOptions extends ShardCallOptions {
    * would cost more than that.
    */
   readonly onOwnerLost?: () => void
+  /** How many owners in a row a stream has lost abruptly. Its reader keeps this from one call to the next. */
+  readonly lost?: { owners: number }
   /** The key of the handler that makes this call. */
   readonly held?: HeldKey | undefined
   /** The shard or the handler that makes this call. */
@@ -89,6 +91,8 @@ export interface CallerOptions extends ShardCallOptions {
 
 /** The calls that one process makes to the shards of one name. */
 export interface Caller extends Finishing {
+  /** The number of shards. */
+  readonly count: number
   /** Starts a call, and returns how to abort it. `onResult` is called once, possibly before this returns. */
   readonly call: <Answer>(
     key: string,
@@ -106,8 +110,20 @@ export interface Caller extends Finishing {
  */
 const reserveMillisMax = 250
 
-/** An owner holds an attempt at most this long while its shard starts. */
-const waitMillisMax = 60_000
+/** An owner holds an attempt at most this long. The next attempt has lost its place in its key's queue. */
+const waitMillisMax = 7 * 86_400_000
+
+/**
+ * A stream that ends its owner's process, for example by using all its memory, would end one process after the other.
+ * So it fails after this many abrupt losses in a row, each soon after the one before.
+ */
+const losses = { max: 3, soonMillis: 60_000 }
+
+const lostTooOften: NoAnswer = {
+  _tag: "Unknown",
+  code: "ownerLost",
+  detail: `${losses.max} owners in a row were lost abruptly, soon after they got this stream; its handler may be the cause`
+}
 
 /** Between attempts. A shard that moves is usually elsewhere within milliseconds. */
 const pauseMillis = { first: 5, factor: 1.5, longest: 200 }
@@ -158,6 +174,7 @@ export const makeCaller = Effect.fnUntraced(function* (route: Route) {
   yield* Effect.addFinalizer(() => Effect.sync(stop))
 
   return {
+    count: route.count,
     call: (key, question, options, given) => {
       // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- The type of answers is the user's promise.
       const onResult = given as Recipient["onResult"]
@@ -167,8 +184,6 @@ export const makeCaller = Effect.fnUntraced(function* (route: Route) {
     ...calls.requests.finishing
   } satisfies Caller
 })
-
-const clientSpan = { kind: "client" } as const
 
 /** The `call` of a caller. It is no `Effect.fn`, whose stack trace would be the largest cost of a call. */
 export const effectCall =
@@ -185,7 +200,9 @@ export const effectCall =
           )
         })
       if (options?.spanName === false) return send(Context.getOrUndefined(context, Tracer.ParentSpan))
-      return isTraced(context) ? Effect.useSpan(options?.spanName ?? "Shards.call", clientSpan, send) : send()
+      if (!isTraced(context)) return send()
+      const attributes = spanAttributes(locateKey(key, caller.count))
+      return Effect.useSpan(options?.spanName ?? "Shards.call", { kind: "client", attributes }, send)
     })
 
 interface Calls {
@@ -325,11 +342,25 @@ const attempt = (calls: Calls, call: Call, nowMillis: number): void => {
     hasReply = true
     if (!isOpen(calls, call)) return
     call.withdraw = undefined
-    const reply = channel === undefined ? given : channelReply(call, given)
+    const reply =
+      channel === undefined
+        ? given
+        : countLoss(calls, call, given, nowMillis)
+          ? lostTooOften
+          : channelReply(call, given)
     if (reply._tag === "Retry") retryLater(calls, call, reply)
     else end(calls, call, reply)
   })
   if (!hasReply) call.withdraw = withdraw
+}
+
+/** Returns whether the stream has lost too many owners. */
+const countLoss = ({ clock }: Calls, { options }: Call, reply: Reply, sinceMillis: number): boolean => {
+  const lost = options?.lost
+  if (lost === undefined || "value" in reply || reply.code !== "ownerLost") return false
+  if (monotonicMillisOf(clock) - sinceMillis > losses.soonMillis) lost.owners = 0
+  lost.owners = reply.isAbrupt === true ? lost.owners + 1 : 0
+  return lost.owners >= losses.max
 }
 
 const watchOpening = (call: Call, { kind, open }: Channel): Channel => ({
@@ -413,7 +444,8 @@ const end = (calls: Calls, call: Call, reply: Reply): void => {
 
 const report = (calls: Calls, recipient: Recipient, reply: Reply): void => {
   const onOwnerLost = recipient.options?.onOwnerLost
-  if (onOwnerLost !== undefined && "code" in reply && reply.code === "ownerLost") return onOwnerLost()
+  if (onOwnerLost !== undefined && "code" in reply && reply.code === "ownerLost" && reply !== lostTooOften)
+    return onOwnerLost()
   const result = resultOf(calls.route, recipient, reply)
   if (recipient.options?.channel === undefined)
     calls.count(Result.isSuccess(result) ? "answered" : result.failure.outcome)

@@ -134,7 +134,7 @@ export const effectHandler = <Question, R>(
     const handled = Effect.suspend(() => handle(typed<Question>(asked)))
     const fiber = Effect.runForkWith(account === undefined ? own : charging(own, account))(
       operation !== false && (isAlwaysTraced || attempt.span !== undefined)
-        ? Effect.withSpan(handled, `${attempt.name}.${operation}`, handlerSpanOptions(attempt.span))
+        ? Effect.withSpan(handled, `${attempt.name}.${operation}`, handlerSpanOptions(attempt))
         : handled
     )
     fiber.addObserver((exit) => (Exit.isSuccess(exit) ? answer(exit.value) : fail(thrownBy(exit.cause))))

@@ -98,7 +98,7 @@ export const makeOutboundConnection = (timing: {
         onClose: (cause) => {
           const detail = `the connection to the owner broke during the call: ${cause}`
           retire(connection)
-          replyToSent(connection, { _tag: "Unknown", code: "ownerLost", detail })
+          replyToSent(connection, { _tag: "Unknown", code: "ownerLost", detail, isAbrupt: true })
         }
       })
       endWhenDone(connection)

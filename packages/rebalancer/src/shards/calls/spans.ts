@@ -1,6 +1,7 @@
 /** How the trace of a caller goes on in the process that handles its call, stream or read. */
 import { Context, Tracer } from "effect"
 
+import { showKey } from "../core/showKey.ts"
 import type { ShardCallOptions } from "../model/ShardsService.ts"
 
 /** The caller's span, as far as it travels. */
@@ -29,9 +30,20 @@ export const propagated = (span: Tracer.AnySpan | undefined): CallerSpan | undef
 export const callerSpanOf = (context: Context.Context<never>): CallerSpan | undefined =>
   propagated(Context.getOrUndefined(context, Tracer.ParentSpan))
 
+interface Place {
+  readonly shard: number
+  readonly key: string
+}
+
+export const spanAttributes = ({ key, shard }: Place) => ({ "coterie.shard": shard, "coterie.key": showKey(key) })
+
 /** The options of a handler's span. Without a caller's span it starts a trace, rather than join that of the start-up. */
-export const handlerSpanOptions = (caller: CallerSpan | undefined): Tracer.SpanOptions => ({
+export const handlerSpanOptions = ({
+  span: caller,
+  ...place
+}: Place & { readonly span?: CallerSpan | undefined }): Tracer.SpanOptions => ({
   kind: "server",
+  attributes: spanAttributes(place),
   captureStackTrace: false,
   parent: caller && Tracer.externalSpan({ traceId: caller.traceId, spanId: caller.spanId, sampled: caller.sampled }),
   root: caller === undefined

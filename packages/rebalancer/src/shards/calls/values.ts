@@ -18,7 +18,7 @@ import { Annotated } from "./Annotated.ts"
 export type Encoded = string | Uint8Array
 
 /** 16 MiB, and room for the format's own bytes around a value of that size. */
-const encodedBytesMax = 16 * 1024 * 1024 + 4096
+export const encodedBytesMax = 16 * 1024 * 1024 + 4096
 
 /** The size up to which JSON is tried: a character counts 1, a value `valueSize`. It also ends the search in a cycle. */
 const smallSize = 16_384

@@ -28,7 +28,7 @@ export const describeShards = (
     case "Spaces":
       return Result.succeed({
         _tag: "Spaces",
-        spaces: [...state.spaces.keys()].flatMap((name) => spaceOf(state, name, nowMillis) ?? [])
+        spaces: namesOf(state).flatMap((name) => spaceOf(state, name, nowMillis) ?? [])
       })
     case "List":
       return list(state, question.selection, nowMillis)
@@ -36,6 +36,9 @@ export const describeShards = (
       return explain(state, question.wanted, nowMillis)
   }
 }
+
+const namesOf = ({ spaces }: CoordinatorState): ReadonlyArray<string> =>
+  [...spaces].filter(([, { isRemoved }]) => !isRemoved).map(([name]) => name)
 
 const spaceOf = (state: CoordinatorState, name: string, nowMillis: number): ShardSpace | undefined => {
   const standing = describeSpace(state, name, nowMillis)
@@ -163,7 +166,7 @@ const explain = (
   { space: wantedSpace, which }: ShardWanted,
   nowMillis: number
 ): Result.Result<DirectoryAnswer, ShardsUnknown> => {
-  const names = [...state.spaces.keys()]
+  const names = namesOf(state)
   if (wantedSpace === undefined && names.length > 1)
     return Result.fail(new ShardsUnknown({ detail: `say which shards you mean: ${names.join(", ")}` }))
   const name = wantedSpace ?? names[0] ?? ""

@@ -37,13 +37,13 @@ const reporter = (
   const reported = new Map<string, number>()
   return (spaces: ReadonlyMap<string, Space> | undefined): void => {
     for (const [name, space] of spaces ?? []) {
-      const figure = figureOf(space)
+      const figure = space.isRemoved === true ? undefined : figureOf(space)
       if (figure === undefined || reported.get(name) === figure) continue
       reported.set(name, figure)
       Metric.withAttributes(gauge, { space: name }).updateUnsafe(figure, context)
     }
     for (const space of reported.keys()) {
-      if (spaces?.has(space) === true) continue
+      if (spaces?.get(space)?.isRemoved === false) continue
       reported.delete(space)
       Metric.removeUnsafe(Metric.withAttributes(gauge, { space }), context)
     }

@@ -6,12 +6,13 @@
 import { type Cause, Effect, Latch } from "effect"
 
 import type { CallCounts } from "../core/messages.ts"
+import { showKey } from "../core/showKey.ts"
 
 /** What the handlers of all shards of one name report to. */
 export interface HandledCounter {
   /** Since the counter was made. */
   readonly totals: CallCounts
-  readonly count: (shard: number, failure: Cause.Cause<unknown> | undefined) => void
+  readonly count: (shard: number, key: string, failure: Cause.Cause<unknown> | undefined) => void
 }
 
 /** A broken release fails thousands of calls a second. */
@@ -21,10 +22,10 @@ const betweenWarnings = "1 minute"
 export const countHandled = Effect.fnUntraced(function* (name: string) {
   const totals = { handled: 0, failed: 0 }
   const hasFailed = Latch.makeUnsafe()
-  let latest: { readonly shard: number; readonly failure: Cause.Cause<unknown> } | undefined
+  let latest: { readonly shard: number; readonly key: string; readonly failure: Cause.Cause<unknown> } | undefined
   let warnedOf = 0
   const warn = Effect.suspend(() => {
-    const fields = { name, shard: latest?.shard, failures: totals.failed - warnedOf }
+    const fields = { name, shard: latest?.shard, key: showKey(latest?.key ?? ""), failures: totals.failed - warnedOf }
     warnedOf = totals.failed
     hasFailed.closeUnsafe()
     return Effect.logWarning("a handler failed; this is logged at most once a minute", fields, latest?.failure)
@@ -37,11 +38,11 @@ export const countHandled = Effect.fnUntraced(function* (name: string) {
   )
   return {
     totals,
-    count: (shard, failure) => {
+    count: (shard, key, failure) => {
       totals.handled++
       if (failure === undefined) return
       totals.failed++
-      latest = { shard, failure }
+      latest = { shard, key, failure }
       // Not at once: Node loses the error of a request listener that resumes a fiber before it throws.
       queueMicrotask(() => hasFailed.openUnsafe())
     }

@@ -30,7 +30,7 @@ import {
   UnsendableAnswer,
   unsendableAnswer
 } from "../calls/handlers.ts"
-import { type KeyQueues, oneAtATime } from "../calls/oneAtATime.ts"
+import { KeyQueues } from "../calls/oneAtATime.ts"
 import { Slab } from "../calls/Slab.ts"
 import { decodeThrown, encodeThrown, encodeValue } from "../calls/values.ts"
 import { type HandlerTotal, type RunningHandler, RunningHandlers, type StopGroup } from "./runningHandlers.ts"
@@ -100,7 +100,7 @@ export interface RequestHandlerOptions {
    */
   readonly handOverMillis: number
   /** Called at most once for each call, stream and forwarded request. */
-  readonly onHandled: (failure: Cause.Cause<unknown> | undefined) => void
+  readonly onHandled: (key: string, failure: Cause.Cause<unknown> | undefined) => void
   /**
    * Called with true when the work has offered no handler for `stuckMillis` since a call came, and with false when it
    * then does.
@@ -277,7 +277,7 @@ const cut = (state: State): void => {
 const addOffer = (state: State, given: Offer): Offer => {
   const offer =
     given.oneAtATime === true
-      ? { ...given, handler: oneAtATime(given.handler, (state.keyQueues ??= new Map())) }
+      ? { ...given, handler: (state.keyQueues ??= new KeyQueues({ open: state.open })).oneAtATime(given.handler) }
       : given
   state.offers[offer.kind] = offer
   if (state.stuckAlarm !== undefined) state.onStuck?.(false)
@@ -389,7 +389,7 @@ const countAtEnd = (state: State, call: Call, reply: Reply): void => {
 }
 
 const count = (state: State, call: Call, failure?: Cause.Cause<unknown>): void => {
-  if (!call.isCounted) state.onHandled(failure)
+  if (!call.isCounted) state.onHandled(call.attempt.key, failure)
   call.isCounted = true
 }
 

@@ -34,6 +34,9 @@ const healthyMillis = 60_000
 
 const stuck = `run has not called answer() in ${stuckMillis / 1000} s, although calls have come; it may be waiting for a lock in your database`
 
+const cutShort =
+  "this process is stopping before the finalizers of some shards have ended; shorten them, or raise handOver"
+
 /** When a shard leaves, its work waits for this part of `handOver` for the calls in progress. */
 export const callsFirstShare = 0.5
 
@@ -121,13 +124,17 @@ export const makeShardWork = Effect.fnUntraced(function* <R>(
   const running = new Map<number, Running>()
   let stopMeasuring: (() => void) | undefined
   yield* Effect.addFinalizer(() =>
-    Effect.sync(() => {
+    Effect.suspend(() => {
       stopMeasuring?.()
+      const shards = collect(running, ({ grant, requests }) =>
+        requests.closedAtMillis() === undefined ? undefined : grant.shard
+      )
       for (const work of running.values()) {
         work.state.hasEnded = true
         work.requests.cut()
         work.fiber.interruptUnsafe()
       }
+      return shards.length === 0 ? Effect.void : Effect.logWarning(cutShort, { name, shards: shards.slice(0, 100) })
     })
   )
 
@@ -233,7 +240,7 @@ const startWork = Effect.fnUntraced(function* (context: WorkContext, grant: Gran
     total: context.total,
     isMine: () => leftMillis() > 0,
     handOverMillis: Duration.toMillis(handOver),
-    onHandled: (failure) => context.handled.count(shard, failure),
+    onHandled: (key, failure) => context.handled.count(shard, key, failure),
     meter: () => context.onCall && onCall
   })
   const untilFailure = Effect.suspend(() => run(shard)).pipe(
@@ -338,6 +345,7 @@ const endInOrder = (
 
 const leaseOf = (name: string, { leftMillis, shard, token }: Grant, requests: RequestHandler["Service"]) =>
   ShardLease.of({
+    kind: name,
     shard,
     token,
     remaining: Effect.sync(() => Duration.millis(leftMillis())),

@@ -13,10 +13,12 @@
  * `instances` says where they were. Both go by field names, so the two ends may have different versions of the schema.
  */
 import { types } from "node:util"
+import { serialize } from "node:v8"
 
 import { Data, Function, Option, Predicate, Record, Schema, SchemaAST } from "effect"
 
 import { Annotated } from "../calls/Annotated.ts"
+import { encodedBytesMax } from "../calls/values.ts"
 
 /** Thrown for a value that fits its schema, but cannot travel. */
 export class CannotTravel extends Data.Error<{ readonly message: string }> {}
@@ -43,11 +45,23 @@ export const survivesCopy = (value: unknown, seen = new Set<object>()): boolean 
   return types.isDate(value) || types.isRegExp(value) || types.isArrayBuffer(value) || ArrayBuffer.isView(value)
 }
 
-/** An encoded message as it travels. Without a JSON form, its plain form does. Throws `CannotTravel`. */
-export const annotate = (encoded: unknown, ast: SchemaAST.AST, json: Option.Option<unknown>): Annotated => {
+/**
+ * An encoded message as it travels. Its plain form does if it has no JSON form, or if that would exceed the limit of a
+ * message: the JSON form has bytes in base64, and its notes have them again. Throws `CannotTravel`.
+ */
+export const annotate = (encoded: unknown, ast: SchemaAST.AST, json: () => Option.Option<unknown>): Annotated => {
   const [plain, instances] = toPlain(encoded, [ast], [])
-  const value = Option.getOrElse(json, () => plain)
+  const base64Bytes = (bytesIn(plain) * 4) / 3
+  const fits = base64Bytes < smallBytes || serialize(plain).length + base64Bytes + smallBytes <= encodedBytesMax
+  const value = fits ? Option.getOrElse(json(), () => plain) : plain
   return new Annotated(value, [changesBetween(value, plain), instances] satisfies Notes)
+}
+
+const smallBytes = 65_536
+
+const bytesIn = (plain: unknown): number => {
+  if (ArrayBuffer.isView(plain)) return plain.byteLength
+  return hasMembers(plain) ? Object.values(plain).reduce((sum: number, member) => sum + bytesIn(member), 0) : 0
 }
 
 /** The encoded message that `annotate` was given. */

@@ -69,7 +69,13 @@ export const encodeItems = <Question, R>(
   { error, reply: item }: Omit<ExchangeCodecs, "request">
 ) =>
   Stream.suspend(() =>
-    handler({ ...asked, last: asked.last === undefined ? undefined : item.decode(asked.last) })
+    handler({
+      ...asked,
+      // An older owner has sent that item. It need not fit this schema unless the handler reads it.
+      get last() {
+        return asked.last === undefined ? undefined : item.decode(asked.last)
+      }
+    })
   ).pipe(
     Stream.catchCause((cause) => Stream.fail(error.encode(cause))),
     Stream.mapEffect((value) => encodeAnswer(item, value))

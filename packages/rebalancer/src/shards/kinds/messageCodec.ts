@@ -51,7 +51,7 @@ export const messageCodec = (
     encode: (value) => {
       const encoded = encode(value)
       if (survivesCopy(encoded)) return new Annotated(encoded)
-      return annotate(encoded, encodedAst, Result.getSuccess(encodeJson(value)))
+      return annotate(encoded, encodedAst, () => Result.getSuccess(encodeJson(value)))
     },
     decode: (given) => {
       const sent = asAnnotated(given)

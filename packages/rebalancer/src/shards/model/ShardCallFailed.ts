@@ -1,8 +1,7 @@
 /** What a call to a shard fails with. */
 import { Schema } from "effect"
 
-/** Longest part of a key that the message shows. */
-const keyLengthMax = 100
+import { showKey } from "../core/showKey.ts"
 
 /** A call to the owner of a key has failed. `outcome` says whether its handler ran. */
 export class ShardCallFailed extends Schema.TaggedError<ShardCallFailed>()("ShardCallFailed", {
@@ -47,7 +46,7 @@ export class ShardCallFailed extends Schema.TaggedError<ShardCallFailed>()("Shar
     this.code === "handlerFailed" ? "failed" : this.reason === "noOwner" ? "notRun" : "unknown"
 
   override get message(): string {
-    const key = this.key.length > keyLengthMax ? `${this.key.slice(0, keyLengthMax)}...` : this.key
+    const key = showKey(this.key)
     const shard = `shard ${this.shard} of ${this.name}`
     return this.outcome === "failed"
       ? `the call for ${key} reached ${shard}, but ${this.detail}`

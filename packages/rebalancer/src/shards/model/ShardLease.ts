@@ -47,6 +47,8 @@ export interface AnswerOptions {
 export class ShardLease extends Context.Service<
   ShardLease,
   {
+    /** The name of the shard's kind. Tokens of different kinds cannot be compared. */
+    readonly kind: string
     /** The number of the shard, starting at 0. */
     readonly shard: number
     /** The fencing token, which is higher than that of every earlier owner of the shard. */

@@ -4,6 +4,8 @@ import type { NodeId } from "@coterie/membership"
 import type { TimeInput } from "@coterie/membership/internal/options"
 import { Schema } from "effect"
 
+import { showKey } from "../core/showKey.ts"
+
 /** How fresh the result must be, and how long the read may take. */
 export interface ShardReadOptions {
   /**
@@ -28,9 +30,6 @@ export interface ShardRead<Answer = Schema.Json> {
   /** The process that served the read. */
   readonly servedBy: NodeId
 }
-
-/** Longest part of a key that the message shows. */
-const keyLengthMax = 100
 
 /** A read got no response. It changed nothing, so it is safe to repeat. */
 export class ShardReadFailed extends Schema.TaggedError<ShardReadFailed>()("ShardReadFailed", {
@@ -58,7 +57,7 @@ export class ShardReadFailed extends Schema.TaggedError<ShardReadFailed>()("Shar
   error: Schema.optionalKey(Schema.Unknown)
 }) {
   override get message(): string {
-    const key = this.key.length > keyLengthMax ? `${this.key.slice(0, keyLengthMax)}...` : this.key
+    const key = showKey(this.key)
     return `cannot read ${key} from shard ${this.shard} of ${this.name}: ${this.detail}`
   }
 }

@@ -86,7 +86,7 @@ const traced =
   (deliver: Send, context: Context.Context<never>): Send =>
   (attempt, onReply) => {
     const span = Effect.runSyncWith(context)(
-      Effect.makeSpan(attempt.name.replace("/", "."), handlerSpanOptions(attempt.span))
+      Effect.makeSpan(attempt.name.replace("/", "."), handlerSpanOptions(attempt))
     )
     const end = (exit: Exit.Exit<unknown, unknown>) =>
       span.end(Context.get(context, Clock.Clock).currentTimeNanosUnsafe(), exit)

@@ -62,12 +62,12 @@ export const effectStreamHandler =
     operation: string | false = "stream"
   ): Handler =>
   (asked, run) => {
-    const { name, span } = run.attempt
+    const { name } = run.attempt
     const iterate = (call: StreamCall<unknown, unknown>) =>
       Stream.toAsyncIterableWith(
         operation === false
           ? generate(call)
-          : Stream.withSpan(generate(call), `${name}.${operation}`, handlerSpanOptions(span)),
+          : Stream.withSpan(generate(call), `${name}.${operation}`, handlerSpanOptions(run.attempt)),
         services
       )
     return streamHandler(iterate, readsNotes)(asked, run)

@@ -101,6 +101,7 @@ const done = { done: true, value: undefined } as const
 class Subscription<Item> implements AsyncIterator<Item> {
   readonly #caller: Caller
   readonly #request: Request
+  readonly #lost = { owners: 0 }
   #state: State = { _tag: "Opening", progress: { untoldReopenings: 0 } }
   /** Calls of `next` that wait for a change. */
   readonly #waiting: Array<() => void> = []
@@ -164,7 +165,7 @@ class Subscription<Item> implements AsyncIterator<Item> {
     calling.abort = this.#caller.call(
       key,
       question,
-      { timeout, signal: options.signal, channel, onOwnerLost: () => this.#call("Reopening") },
+      { timeout, signal: options.signal, channel, lost: this.#lost, onOwnerLost: () => this.#call("Reopening") },
       (result) => this.#end(result)
     )
   }

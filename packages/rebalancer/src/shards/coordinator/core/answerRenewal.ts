@@ -37,6 +37,7 @@ export const answerRenewal = (turn: CoordinatorTurn, from: string, renewal: Rene
   }
   state.wanted.delete(from)
   const space = findSpace(turn, renewal)
+  space.lastHost = undefined
   if (space.settings.shards !== renewal.space.shards) {
     const reason: RefusalReason = {
       _tag: "OtherCount",

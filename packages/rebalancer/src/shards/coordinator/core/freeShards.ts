@@ -64,6 +64,16 @@ export const expireHosts = ({ nowMillis, state }: CoordinatorTurn, space: Space)
       space.forgottenVersion = Math.max(space.forgottenVersion ?? 0, host.listing.version)
       space.hosts.delete(host.run)
       space.slots[host.slot] = undefined
+      space.lastHost = host
     }
   }
+  space.isRemoved = space.hosts.size === 0 && hasGoneForGood(state, space.lastHost, nowMillis)
 }
+
+/** After a crash of the last process that had a kind, its shards count as without owner for this long. */
+const missedMillis = 600_000
+
+/** Whether the host has stopped in order, or has come back without its space, or has stayed away for long. */
+const hasGoneForGood = ({ members }: CoordinatorState, host: SpaceHost | undefined, nowMillis: number): boolean =>
+  host !== undefined &&
+  (host.draining || members.get(host.node)?.isAlive === true || nowMillis > host.seenAtMillis + missedMillis)

@@ -166,6 +166,10 @@ export interface Space {
    * may be an old one.
    */
   forgottenVersion?: number
+  /** The host that was forgotten last, until any process renews. */
+  lastHost?: SpaceHost | undefined
+  /** Whether no process has the space any more, as far as anybody can tell. It is kept only for its tokens. */
+  isRemoved: boolean
   /** Undefined until a host reports that the shards have state. */
   copies?: SpaceCopies
 }
@@ -175,6 +179,7 @@ export const openSpace = (settings: SpaceSettings, nowMillis: number): Space => 
   settings,
   beganAtMillis: nowMillis,
   isEstablished: false,
+  isRemoved: false,
   hosts: new Map(),
   slots: [],
   owners: new Int32Array(settings.shards).fill(-1),
@@ -227,6 +232,7 @@ export const hostOf = (space: Space, node: string, renewal: Renewal, nowMillis: 
   }
   space.slots[slot] = host
   space.hosts.set(host.run, host)
+  space.isRemoved = false
   return host
 }
 

@@ -14,8 +14,10 @@ import { switchAccount } from "../../calls/computeTime.ts"
 import { type Abort, effectHandler, type Handler, type HandlerRun } from "../../calls/handlers.ts"
 import { HeldKey } from "../../calls/HeldKey.ts"
 import { describeThrown } from "../../calls/values.ts"
+import { showKey } from "../../core/showKey.ts"
 import type { ShardQuestion } from "../../model/ShardQuestion.ts"
 import { asAnnotated } from "../messageCodec.ts"
+import type { WarnAboutKey } from "./warnAboutKey.ts"
 
 export interface Entity<Handlers> {
   readonly key: string
@@ -31,12 +33,18 @@ export interface Entity<Handlers> {
   /** The calls and streams that wait for this entity, or for the next if it is closing. */
   waiting: Set<Waiter<Handlers>> | undefined
   idleSinceMillis: number
+  /** What its `alarmAt` last returned. */
+  deadlineMillis: number | undefined
+  /** Set while its build or its closing takes time. */
+  watch: Alarm | undefined
   /** Held while it is built and while its finalizers run, because a call to its own key would wait for that. */
   readonly held: { readonly name: string; readonly key: string; isHeld: boolean }
 }
 
 /** Starts a handler at a live entity. */
 export type Start<Handlers> = (entity: Entity<Handlers>, asked: ShardQuestion<unknown>, run: HandlerRun) => Abort
+
+type CountWaiting = (asked: ShardQuestion<unknown>, change: 1 | -1) => void
 
 interface Waiter<Handlers> {
   readonly asked: ShardQuestion<unknown>
@@ -50,6 +58,10 @@ export interface EntityTableOptions<Handlers> {
   readonly services: Context.Context<never>
   readonly clock: Clock.Clock
   readonly idleMillis: number
+  /** How many entities of all kinds this process may have when this table builds one. */
+  readonly limit: number
+  readonly warn: WarnAboutKey
+  readonly onBuilt: (entity: Entity<Handlers>) => void
   /** Ends the calls that wait for a key's turn. */
   readonly refuseQueued: (key: string, reply: NoAnswer) => void
 }
@@ -58,6 +70,20 @@ const entitiesGauge = Metric.gauge("shards_entities", { description: "Entities t
 
 /** After so many entities, timers and sockets get their turn. */
 const closesPerTurn = 200
+
+/** A build or a closing that takes this long is logged. */
+const hangMillis = 10_000
+
+/** The entities of all tables in one process. */
+interface Population {
+  /** How many are building or live. */
+  count: number
+  /** The idle ones with their tables, the one that has been idle longest first. */
+  readonly idle: Map<object, { close(entity: object): void }>
+}
+
+/** By clock, because each node of a test has its own. */
+const populations = new WeakMap<Clock.Clock, Population>()
 
 /** The timer of idle entities rings at most this often. */
 const sweepMillisMin = 50
@@ -70,30 +96,42 @@ export class EntityTable<Handlers> {
   readonly #entities = new Map<string, Entity<Handlers>>()
   /** The live entities without users, the one that has been idle longest first. */
   readonly #idle = new Set<Entity<Handlers>>()
+  readonly #population: Population
   readonly #sweep: Alarm
   readonly #isEmpty = Latch.makeUnsafe(true)
   #isSweepSet = false
   #isClosed = false
+  #handOverMillis = hangMillis
   #gauge: Metric.Gauge<number> | undefined
 
   constructor(options: EntityTableOptions<Handlers>) {
     this.#options = options
+    this.#population = populations.get(options.clock) ?? { count: 0, idle: new Map() }
+    populations.set(options.clock, this.#population)
     this.#sweep = makeAlarm(options.clock, (nowMillis) => this.#closeIdle(nowMillis))
   }
 
   /** A handler that calls `start` as soon as the key has a live entity. */
-  handler(start: Start<Handlers>): Handler {
+  handler(start: Start<Handlers>, countWaiting?: CountWaiting): Handler {
     return (asked, run) => {
       const entity = this.#entities.get(asked.key)
       return entity !== undefined && this.#takesCalls(entity)
         ? start(entity, asked, run)
-        : this.#wait(start, asked, run)
+        : this.#wait(start, asked, run, countWaiting)
     }
+  }
+
+  /** The reply to a call that has waited in vain, unless its key has a live entity. */
+  whyNotLive(key: string): NoAnswer | undefined {
+    const state = this.#entities.get(key)?.state
+    return state === "live" ? undefined : state === "closing" ? stillClosing : stillBuilding
   }
 
   /** Keeps the entity's scope open until `release`. */
   use(entity: Entity<Handlers>): void {
-    if (entity.users++ === 0) this.#idle.delete(entity)
+    if (entity.users++ > 0) return
+    this.#idle.delete(entity)
+    this.#population.idle.delete(entity)
   }
 
   release(entity: Entity<Handlers>): void {
@@ -101,6 +139,7 @@ export class EntityTable<Handlers> {
     if (entity.state === "closing") return this.#finalize(entity)
     entity.idleSinceMillis = monotonicMillisOf(this.#options.clock)
     this.#idle.add(entity)
+    this.#population.idle.set(entity, this)
     if (!this.#isSweepSet) this.#sweepAt(entity.idleSinceMillis + this.#options.idleMillis)
   }
 
@@ -109,8 +148,10 @@ export class EntityTable<Handlers> {
     if (entity.state === "closing") return
     if (entity.state === "live") this.#gauge?.modifyUnsafe(-1, this.#options.services)
     entity.state = "closing"
+    this.#population.count--
     this.use(entity)
     for (const stop of entity.stoppable ?? []) stop()
+    if (entity.users > 1) this.#watch(entity, hangMillis, "an entity cannot close, because a handler has not ended")
     this.release(entity)
   }
 
@@ -131,15 +172,40 @@ export class EntityTable<Handlers> {
     return entity.state === "live" && !this.#isClosed
   }
 
-  #wait(start: Start<Handlers>, asked: ShardQuestion<unknown>, run: HandlerRun): Abort {
-    if (this.#isClosed) {
-      run.end(notMine)
+  /** Returns whether the process may have another entity, after it has closed those that have been idle longest. */
+  #makeRoom(): boolean {
+    const population = this.#population
+    const { limit } = this.#options
+    if (population.count < limit) return true
+    // Several at once, because finding the first entry of a `Map` passes all that were deleted before it.
+    const wanted = Math.max(limit - 1 - Math.floor(limit / 1000), population.count - 1000)
+    for (const [entity, table] of population.idle) {
+      table.close(entity)
+      if (population.count <= wanted) return true
+    }
+    return population.count < limit
+  }
+
+  #watch(entity: Entity<Handlers>, millis: number, message: string): void {
+    const { clock, warn } = this.#options
+    entity.watch?.clear()
+    entity.watch = makeAlarm(clock, () => warn(`${message} after ${millis / 1000} s`, entity.key))
+    entity.watch.setIn(millis)
+  }
+
+  #wait(start: Start<Handlers>, asked: ShardQuestion<unknown>, run: HandlerRun, countWaiting?: CountWaiting): Abort {
+    const { key } = asked
+    if (this.#isClosed || !(this.#entities.has(key) || this.#makeRoom())) {
+      const detail = `its owner has ${this.#options.limit} entities, and none of them is idle`
+      run.end(this.#isClosed ? notMine : { _tag: "NotRun", code: "overloaded", detail })
       return () => undefined
     }
-    const { key } = asked
+    countWaiting?.(asked, 1)
     const isWaiting = (): boolean => {
       alarm.clear()
-      return this.#entities.get(key)?.waiting?.delete(waiter) === true
+      if (this.#entities.get(key)?.waiting?.delete(waiter) !== true) return false
+      countWaiting?.(asked, -1)
+      return true
     }
     const refuse = (reply: NoAnswer): void => {
       if (isWaiting()) run.end(reply)
@@ -157,9 +223,7 @@ export class EntityTable<Handlers> {
         switchAccount(previous)
       }
     }
-    const alarm = makeAlarm(run.clock, () =>
-      refuse(this.#entities.get(key)?.state === "closing" ? stillClosing : stillBuilding)
-    )
+    const alarm = makeAlarm(run.clock, () => refuse(this.whyNotLive(key) ?? stillBuilding))
     alarm.setIn(run.attempt.waitMillis)
     run.onLeaving(() => refuse(notMine))
     const entity = this.#entities.get(key)
@@ -183,9 +247,13 @@ export class EntityTable<Handlers> {
       stoppable: undefined,
       waiting,
       idleSinceMillis: 0,
+      deadlineMillis: undefined,
+      watch: undefined,
       held
     }
     this.#entities.set(key, entity)
+    this.#population.count++
+    this.#handOverMillis = run.handOverMillis
     this.#isEmpty.closeUnsafe()
     this.#gauge ??= Metric.withAttributes(entitiesGauge, { space: held.name })
     const building = Effect.map(
@@ -212,28 +280,32 @@ export class EntityTable<Handlers> {
       answer: () => ended(() => this.#open(entity)),
       fail: (thrown) => ended(() => this.#fail(entity, asAnnotated(thrown).value))
     })
-    if (entity.state === "building") entity.stoppable = new Set([abort])
+    if (entity.state !== "building") return
+    entity.stoppable = new Set([abort])
+    this.#watch(entity, hangMillis, "the build of an entity has not ended")
   }
 
   #open(entity: Entity<Handlers>): void {
     entity.state = "live"
     entity.held.isHeld = false
+    entity.watch?.clear()
+    entity.watch = undefined
     this.#gauge?.modifyUnsafe(1, this.#options.services)
+    this.#options.onBuilt(entity)
     // If a handler dies at once, the others go on waiting, for the next entity.
     for (const waiter of entity.waiting ?? []) if (this.#takesCalls(entity)) waiter.start(entity)
     if (entity.waiting?.size === 0) entity.waiting = undefined
   }
 
   #fail(entity: Entity<Handlers>, thrown: unknown): void {
-    const { refuseQueued, services } = this.#options
+    const { refuseQueued, warn } = this.#options
     const detail = `its entity could not be built: ${describeThrown(thrown)}`
     const reply: NoAnswer = { _tag: "NotRun", code: "shardFailing", detail }
     const waiting = [...(entity.waiting ?? [])]
     entity.exit = Exit.fail(thrown)
     this.close(entity)
     // A call that counts as failed is logged.
-    if (waiting.length === 0)
-      Effect.runForkWith(services)(Effect.logWarning("an entity could not be built", Cause.fail(thrown)))
+    if (waiting.length === 0) warn("an entity could not be built", entity.key, Cause.fail(thrown))
     refuseQueued(entity.key, reply)
     for (const waiter of waiting) {
       waiter.run.count(Cause.fail(thrown))
@@ -245,13 +317,18 @@ export class EntityTable<Handlers> {
     entity.held.isHeld = true
     const finalizers = Scope.closeUnsafe(entity.scope, entity.exit)
     if (finalizers === undefined) return this.#remove(entity)
-    const logged = Effect.catchCause(finalizers, (cause) => Effect.logError("a finalizer of an entity failed", cause))
+    // Early enough to name the key before a stop cuts the finalizers.
+    this.#watch(entity, Math.min(hangMillis, this.#handOverMillis / 2), "the finalizers of an entity have not ended")
+    const logged = Effect.catchCause(finalizers, (cause) =>
+      Effect.logError("a finalizer of an entity failed", { name: entity.held.name, key: showKey(entity.key) }, cause)
+    )
     Effect.runForkWith(Context.add(this.#options.services, HeldKey, entity.held))(logged).addObserver(() =>
       this.#remove(entity)
     )
   }
 
-  #remove({ held, key, waiting }: Entity<Handlers>): void {
+  #remove({ held, key, waiting, watch }: Entity<Handlers>): void {
+    watch?.clear()
     held.isHeld = false
     const [first] = waiting ?? []
     if (this.#isClosed || first?.run.isMine() === false) for (const waiter of waiting ?? []) waiter.refuse(notMine)

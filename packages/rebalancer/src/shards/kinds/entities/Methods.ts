@@ -1,6 +1,6 @@
 /** The types of a kind whose methods an `RpcGroup` declares. Loading `effect/rpc` is slow, so only its types are used. */
 import type { TimeInput } from "@coterie/membership/internal/options"
-import type { Effect, Scope, Stream } from "effect"
+import type { DateTime, Effect, Scope, Stream } from "effect"
 import type { Rpc, RpcGroup } from "effect/rpc"
 
 import type { ShardCallFailed } from "../../model/ShardCallFailed.ts"
@@ -64,19 +64,64 @@ type ServicesOf<Handler> = Handler extends (...args: never) => infer Handled
 export interface EntityOptions {
   /** How long an entity may have no call and no open stream before it is closed. It may be infinite. Default 1 min. */
   readonly idle?: TimeInput | undefined
+  /**
+   * How many entities of all kinds a process keeps. To build another of this kind, it closes those that have been idle
+   * longest. Default 250,000.
+   */
+  readonly limit?: number | undefined
 }
+
+/** A time of day. A number is in ms since 1970. */
+export type AlarmTime = Date | DateTime.DateTime | number
+
+/** What an entity has beside its handlers, so that it is woken at a deadline. */
+export interface EntityAlarm<R = unknown> {
+  /** The entity's next deadline, if it has one. It is read after the build and after each call. */
+  readonly alarmAt: () => AlarmTime | null | undefined
+  /** Runs in the key's turn, at least once, after `alarmAt` has passed. It must clear or change `alarmAt`. */
+  readonly alarm: () => Effect.Effect<unknown, unknown, R>
+}
+
+/** The option of `entities` that entities with an alarm need. */
+export interface AlarmOptions<R = Scope.Scope> {
+  /**
+   * Loads the stored deadlines up to `until`, including those that have passed. It runs when the shard starts, and
+   * about every 5 min. Keys of other shards are ignored.
+   */
+  readonly alarms: (
+    until: Date
+  ) => Effect.Effect<Iterable<{ readonly key: string; readonly at: AlarmTime }>, unknown, R>
+}
+
+/** A method may have the name of a member of an alarm. Its kind then has no alarms. */
+type AlarmMembers<Rpcs extends Rpc.Any> = [Rpcs["_tag"] & keyof EntityAlarm] extends [never] ? keyof EntityAlarm : never
+
+type WithAlarm<Rpcs extends Rpc.Any> = [AlarmMembers<Rpcs>] extends [never] ? never : EntityHandlers<Rpcs> & EntityAlarm
+
+type WithoutAlarm<Rpcs extends Rpc.Any> = EntityHandlers<Rpcs> & Partial<Record<AlarmMembers<Rpcs>, never>>
+
+type EntitiesNeed<Handlers, Own> = ServicesOf<Handlers[keyof Handlers]> | Own | ShardLease | Scope.Scope
 
 /** What `run` uses to serve a kind with `rpcs`. `Own` is what only the `run` of this kind has. */
 export interface KindEntities<Rpcs extends Rpc.Any, Own = never> {
   /** Returns its argument, so that the compiler checks the handlers and knows the types of their parameters. */
-  readonly of: <Handlers extends EntityHandlers<Rpcs>>(handlers: Handlers) => Handlers
+  readonly of: <Handlers extends EntityHandlers<Rpcs> & Partial<Pick<EntityAlarm, AlarmMembers<Rpcs>>>>(
+    handlers: Handlers
+  ) => Handlers
   /**
    * Serves the shard's keys until the scope closes, and returns at once. `build` makes a key's handlers at its first
    * call, in a scope that closes when the key is idle or its shard leaves. A key's calls run one at a time, each in its
-   * own scope. An invalid option is a defect (`OptionInvalid`).
+   * own scope. The option `alarms` and the members of `EntityAlarm` go together. An invalid option is a defect
+   * (`OptionInvalid`).
    */
-  readonly entities: <Handlers extends EntityHandlers<Rpcs>, R = never>(
-    build: (key: string) => Effect.Effect<Handlers, unknown, R>,
-    options?: EntityOptions
-  ) => Effect.Effect<void, never, R | ServicesOf<Handlers[keyof Handlers]> | Own | ShardLease | Scope.Scope>
+  readonly entities: {
+    <Handlers extends WithAlarm<Rpcs>, R = never, R2 = never>(
+      build: (key: string) => Effect.Effect<Handlers, unknown, R>,
+      options: EntityOptions & AlarmOptions<R2>
+    ): Effect.Effect<void, never, R | R2 | EntitiesNeed<Handlers, Own>>
+    <Handlers extends WithoutAlarm<Rpcs>, R = never>(
+      build: (key: string) => Effect.Effect<Handlers, unknown, R>,
+      options?: EntityOptions & { readonly alarms?: never }
+    ): Effect.Effect<void, never, R | EntitiesNeed<Handlers, Own>>
+  }
 }
