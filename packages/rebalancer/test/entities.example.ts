@@ -57,6 +57,13 @@ const fine = { Balance: () => Effect.succeed(0), Withdraw: () => Effect.succeed(
 const withBalance = <R>(Balance: () => Effect.Effect<number, ShardCallFailed, R>) =>
   Accounts.layerLocal({ run: () => Accounts.entities(() => Effect.succeed(Accounts.of({ ...fine, Balance }))) })
 const start = (layer: Layer.Layer<ShardsOf<"accounts">>) => layer
+const alarm = { alarmAt: () => new Date(), alarm: () => Effect.void }
+const alarms = (until: Date) => Effect.succeed([{ key: "ann", at: until }])
+const withAlarm = <R>(ring: Effect.Effect<unknown, never, R>) =>
+  Accounts.layerLocal({
+    run: () =>
+      Accounts.entities(() => Effect.succeed(Accounts.of({ ...fine, ...alarm, alarm: () => ring })), { alarms })
+  })
 declare const NeedsLedger: Schema.Codec<string, string, Ledger>
 
 const neverRun = () => [
@@ -71,6 +78,17 @@ const neverRun = () => [
   start(withBalance(() => Ledger.use((ledger) => ledger.load("ann")))),
   // @ts-expect-error -- the build needs the Ledger
   start(accounts),
+  start(withAlarm(Effect.void)),
+  // @ts-expect-error -- the alarm needs the Ledger
+  start(withAlarm(Ledger.use((ledger) => ledger.load("ann")))),
+  // @ts-expect-error -- an alarm without the option
+  Accounts.entities(() => Effect.succeed(Accounts.of({ ...fine, ...alarm }))),
+  // @ts-expect-error -- the option without an alarm
+  Accounts.entities(() => Effect.succeed(Accounts.of(fine)), { alarms }),
+  // @ts-expect-error -- half an alarm
+  Accounts.entities(() => Effect.succeed(Accounts.of({ ...fine, alarm: alarm.alarm })), { alarms }),
+  // @ts-expect-error -- a deadline that is no time
+  Accounts.of({ ...fine, ...alarm, alarmAt: () => "tomorrow" }),
   // @ts-expect-error -- a wrong payload
   ann.Withdraw({ amount: "5" }),
   // @ts-expect-error -- no payload

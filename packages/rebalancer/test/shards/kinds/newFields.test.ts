@@ -1,7 +1,7 @@
 /** A rolling deploy adds a field to each kind of message, and a later one removes it. */
 import { TestCluster } from "@coterie/election/testing"
 import { assert, describe, it } from "@effect/vitest"
-import { DateTime, Effect, Logger, Schema, type Scope, Stream, Tracer } from "effect"
+import { DateTime, Effect, Logger, Metric, Schema, type Scope, Stream, Tracer } from "effect"
 import { Rpc, RpcGroup } from "effect/rpc"
 
 import { ShardKind } from "../../../src/index.ts"
@@ -139,4 +139,60 @@ describe("an annotation of effect/rpc", () => {
     const rpcs = RpcGroup.make(Rpc.make("Get")).annotate(Rpc.TracingEnabled, "none")
     assert.throws(() => ShardKind.make({ name: "users", shards: 1, rpcs }), /use annotateRpcs/)
   })
+})
+
+const showsWith = (item) => {
+  const success = Schema.Struct(Object.fromEntries(Object.keys(item).map((field) => [field, Schema.Int])))
+  const Shows = ShardKind.make({
+    name: "shows",
+    shards: 1,
+    rpcs: RpcGroup.make(Rpc.make("Watch", { success, stream: true }))
+  })
+  const handlers = { Watch: () => Stream.concat(Stream.make(item), Stream.never) }
+  return { Shows, owner: Shows.layer({ run: () => Shows.entities(() => Effect.succeed(handlers)) }) }
+}
+
+it.effect("an open stream goes on at a new owner whose items have a new field", () =>
+  Effect.gen(function* () {
+    const layers = { a: showsWith({ free: 9 }), b: showsWith({ free: 8, price: 30 }), c: showsWith({ free: 0 }) }
+    const layer = (node) => (node === "c" ? layers.c.Shows.layer() : layers[node].owner)
+    const cluster = yield* TestCluster.make({ voters: ["c"], stopped: ["b"], layer })
+    const items = []
+    const watch = layers.c.Shows.client("hamlet").Watch(undefined, patiently)
+    yield* cluster.run("c", Effect.forkScoped(Stream.runForEach(watch, (item) => Effect.sync(() => items.push(item)))))
+    yield* cluster.until(Effect.sync(() => items.length === 1))
+    yield* Effect.andThen(cluster.start("b"), cluster.stop("a"))
+    yield* cluster.until(Effect.sync(() => items.length === 2))
+    assert.deepStrictEqual(items, [{ free: 9 }, { free: 8 }])
+  }).pipe(Effect.provide(Logger.layer([])))
+)
+
+describe("a kind that a deploy removes", () => {
+  const [Rooms, Polls] = ["rooms", "polls"].map((name) => ShardKind.make({ name, shards: 4 }))
+
+  it.effect.each([
+    ["no longer counts after an orderly stop", "stop", false, undefined],
+    ["no longer counts once its last process is back without it", "restart", false, undefined],
+    ["still counts as without owner while its last process is down", "crash", false, 4],
+    ["still counts as without owner while a process calls it", "stop", true, 4]
+  ])("%s", ([, fault, hasCaller, expected]) =>
+    Effect.gen(function* () {
+      const layers = {
+        a: Rooms.layer(),
+        b: Polls.layer({ run: () => Effect.void }),
+        c: (hasCaller ? Polls : Rooms).layer()
+      }
+      const cluster = yield* TestCluster.make({ voters: ["a"], layer: (node) => layers[node] })
+      yield* cluster.run(
+        "b",
+        Polls.use(({ ready }) => ready)
+      )
+      layers.b = Rooms.layer()
+      yield* fault === "restart" ? Effect.andThen(cluster.crash("b"), cluster.start("b")) : cluster[fault]("b")
+      yield* cluster.advance("30 seconds")
+      const metrics = yield* cluster.run("a", Metric.snapshot)
+      const gauge = metrics.find(({ attributes, id }) => id === "shards_without_owner" && attributes.space === "polls")
+      assert.strictEqual(gauge?.state.value, expected)
+    }).pipe(Effect.provide(Logger.layer([])))
+  )
 })

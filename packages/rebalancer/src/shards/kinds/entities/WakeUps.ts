@@ -90,7 +90,9 @@ export class WakeUps {
   #setTimer(): void {
     const next = this.#queue.peek()
     if (next === undefined || this.#isStopped || this.#running === runningMax) return this.#timer.clear()
-    this.#timer.setIn(Math.min(next.atMillis - this.#clock.currentTimeMillisUnsafe(), sleepMillisMax))
+    // Never at once, so that the rest of a load is in the queue before the earliest start.
+    const millis = Math.max(1, next.atMillis - this.#clock.currentTimeMillisUnsafe())
+    this.#timer.setIn(Math.min(millis, sleepMillisMax))
   }
 
   #startDue(): void {
