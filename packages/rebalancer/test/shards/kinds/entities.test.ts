@@ -280,7 +280,7 @@ describe("an entity is closed", () => {
       yield* ask(ann.Get())
       yield* cluster.advance("2 seconds")
       assert.strictEqual(yield* ask(ann.Get()), 2)
-      assert.include(logged, "a finalizer of an entity failed")
+      assert.include(logged.join(), "a finalizer of an entity failed")
     })
   )
 })
