@@ -42,7 +42,7 @@ for (const { engine, unchecked } of recorded)
     assert.deepStrictEqual([...new Set(unlisted.map(({ what }) => what))], [])
   })
 
-const sources = globSync(join(root, "packages/{election,rebalancer}/src/engines/**/core/**/*.ts"))
+const sources = globSync(join(root, "packages/{election/src/engines,node-agent/src/engines/*/driver}/**/core/**/*.ts"))
   .filter((path) => !path.includes("/members/"))
   .map((path) => readFileSync(path, "utf8"))
   .join()
