@@ -3,12 +3,11 @@ import { logSeldom } from "@coterie/membership/internal/logSeldom"
 import { Clock, Duration, Effect, Schedule } from "effect"
 
 import type { LeaseStore, LeaseStoreError } from "../stores/LeaseStore.ts"
-import { type Ending, hasRun, type Run, type Runs, shortError, withRun } from "./core/runs.ts"
+import { comeTooOften, type Ending, hasRun, type Run, type Runs, shortError, withRun } from "./core/runs.ts"
 import { isManual, isOvertaken, judgeTick, manualEntryOf, type Tick } from "./core/ticks.ts"
 import { type Opened, readRuns, readTicks } from "./jobNotes.ts"
 import { fieldsOf } from "./tickFields.ts"
 import type { TickLease } from "./tickLease.ts"
-import { warnOfChangedPeriod, warnOfUnalignedTicks } from "./warnOfPeriod.ts"
 
 /** Why this process did not run a tick. */
 export type NotRun =
@@ -101,3 +100,22 @@ export const recordOutcome = Effect.fnUntraced(function* (
     })
   )
 })
+
+/** Warns if a tick counts as done and the period has changed. The recorded tick may then belong to another schedule. */
+const warnOfChangedPeriod = (record: ReadonlyArray<Tick>, tick: Tick): Effect.Effect<void> => {
+  const last = record.find(({ job }) => job === tick.job)
+  if (last === undefined || last.periodMillis === tick.periodMillis) return Effect.void
+  return Effect.logWarning(
+    "the job's period has changed, and this tick counts as done because the job has just run with the other period",
+    { ...fieldsOf(tick), periodMillis: tick.periodMillis, otherPeriodMillis: last.periodMillis }
+  ).pipe(logSeldom(`period changed: ${tick.job}`))
+}
+
+/** After a run was recorded, warns if the job's schedule does not fit its `period`. */
+const warnOfUnalignedTicks = (runs: Runs, tick: Tick): Effect.Effect<void> =>
+  comeTooOften(runs, tick)
+    ? Effect.logWarning(
+        "the job runs more often than its period, because its ticks are not aligned; call it at fixed times of the clock, as cron or @Cron does, not from setInterval or @Interval",
+        { ...fieldsOf(tick), periodMillis: tick.periodMillis }
+      ).pipe(logSeldom(`ticks unaligned: ${tick.job}`))
+    : Effect.void

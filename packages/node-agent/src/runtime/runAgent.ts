@@ -1,5 +1,5 @@
 /** `coterie agent`: runs until it is asked to stop, then drains and ends with exit code 0. */
-import { Context, Duration, Effect, Exit, Layer, Result, Scope } from "effect"
+import { Context, Duration, Effect, Exit, Layer, Queue, Result, Scope } from "effect"
 
 import { ApiServer } from "../api/ApiServer.ts"
 import { CliFailure, configFailure, exitCode } from "../cli/exit.ts"
@@ -18,7 +18,6 @@ import { AgentElection } from "./election/AgentElection.ts"
 import type { EventLog } from "./events/EventLog.ts"
 import { jsonLogs } from "./logging/jsonLogs.ts"
 import { reloadAndReport } from "./reload/handlers.ts"
-import { listenForHangUps } from "./reload/hangUps.ts"
 import { makeReloader } from "./reload/makeReloader.ts"
 import { Reloader } from "./reload/Reloader.ts"
 import { agentLayer } from "./startAgent.ts"
@@ -101,3 +100,17 @@ const sayStarted = Effect.gen(function* () {
   })
   yield* Effect.forEach(insecureNotices(config), ({ event, notice }) => Effect.logWarning(notice, { event }))
 })
+
+/**
+ * Listens for SIGHUP until the scope closes. The effect waits for the next one; several that came meanwhile count as
+ * one.
+ */
+const listenForHangUps = Effect.gen(function* () {
+  const received = yield* Queue.sliding<void>(1)
+  const onSignal = () => void Queue.offerUnsafe(received, undefined)
+  yield* Effect.acquireRelease(
+    Effect.sync(() => process.on("SIGHUP", onSignal)),
+    () => Effect.sync(() => process.off("SIGHUP", onSignal))
+  )
+  return received
+}).pipe(Effect.map(Queue.take))

@@ -23,16 +23,22 @@ import type { GivenTransports } from "./cluster/startCluster.ts"
 import { reportCredentials } from "./credentials/reportCredentials.ts"
 import { AgentElection } from "./election/AgentElection.ts"
 import { electionLayer } from "./election/electionLayer.ts"
+import { serveElection } from "./election/handlers.ts"
 import { makeEngineHealth } from "./engines/makeEngineHealth.ts"
 import { OpenEngines, openEngines } from "./engines/OpenEngines.ts"
+import { eventKindsOf } from "./events/AgentEvent.ts"
 import { EventLog, makeEventLog } from "./events/EventLog.ts"
+import { serveEvents } from "./events/handlers.ts"
 import { explainDefect } from "./explainDefect.ts"
+import { serveHealth } from "./health/handlers.ts"
 import { listenForProbes } from "./health/listenForProbes.ts"
 import { processMetrics } from "./processMetrics.ts"
-import { serveRuntime } from "./serveRuntime.ts"
+import { serveReload } from "./reload/handlers.ts"
 import { followMuted } from "./status/followMuted.ts"
+import { serveStatus } from "./status/handlers.ts"
 import { noteMissingCommands } from "./status/noteMissingCommands.ts"
 import { makeStatus, Status } from "./status/Status.ts"
+import { statusFieldsOf } from "./status/StatusField.ts"
 import { watchProblems } from "./status/watchProblems.ts"
 import { watchLoops } from "./watchLoops.ts"
 
@@ -109,3 +115,15 @@ const startFeatures = Effect.fnUntraced(function* (
 
 const replacesMembership =
   "this feature provides a Membership of its own, which all later features get instead of the agent's; use the agent's Membership, or hide yours with Layer.provide"
+
+/**
+ * Serves the probes, the agents' leader and reloads, and the events and the status with what these features add to
+ * them.
+ */
+const serveRuntime = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>) {
+  yield* serveHealth
+  yield* serveElection
+  yield* serveEvents(yield* eventKindsOf(features))
+  yield* serveStatus(statusFieldsOf(features))
+  yield* serveReload
+})

@@ -5,7 +5,7 @@ import { Effect, Schema, SchemaAST } from "effect"
 import { configFromCode } from "../../src/config/loadConfig.ts"
 import { bundledFeatures as features } from "../../src/features/bundled.ts"
 import { configSchema } from "../../src/runtime/configSchema.ts"
-import { reloadableKeys } from "../../src/runtime/reload/reloadableKeys.ts"
+import { reloadableKeys } from "../../src/runtime/reload/makeReloader.ts"
 import { isWithin } from "../../src/runtime/reload/settings.ts"
 import { referencePage, table, withGeneratedPart } from "./generatedPart.ts"
 

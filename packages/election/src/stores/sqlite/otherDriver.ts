@@ -5,12 +5,12 @@
  * other, and the first to close deletes the write-ahead log that the other still uses (sqlite.org, "How To Corrupt An
  * SQLite Database File", section 2.2).
  */
-import { existsSync, realpathSync, type Stats, statSync } from "node:fs"
+import { existsSync, readFileSync, realpathSync, type Stats, statSync } from "node:fs"
 import { performance } from "node:perf_hooks"
+import process from "node:process"
 import { DatabaseSync } from "node:sqlite"
 import { pathToFileURL } from "node:url"
 
-import { hasSqliteAddon } from "./hasSqliteAddon.ts"
 import { descriptors, fileAt, isSame, timesOpen } from "./openFiles.ts"
 
 /** An open SQLite file. */
@@ -149,4 +149,35 @@ const watch = (database: DatabaseSync, path: string) => {
     performance.now() >= countAtMillis && otherTable.get() !== undefined ? secondCopy() : undefined
 
   return { deletedLog, secondCopy, secondCopyIfDue }
+}
+
+/** What each addon was found to be. An addon is never unloaded, so each is read only once. */
+const verdicts = new Map<string, boolean>()
+
+/** Whether a native addon contains SQLite or links to it. */
+const hasSqliteAddon = (): boolean =>
+  loadedAddons().some((path) => {
+    if (!verdicts.has(path)) verdicts.set(path, usesSqlite(path))
+    return verdicts.get(path) === true
+  })
+
+/** `process.report` lists them too, but it blocks until every worker thread has responded. */
+const loadedAddons = (): ReadonlyArray<string> => {
+  try {
+    return readFileSync("/proc/self/maps", "utf8").match(/\/.*\.node(?=( \(deleted\))?$)/gm) ?? []
+  } catch {
+    // Outside Linux, only the addons that this thread has required are known.
+    const { cache } = process.getBuiltinModule("node:module").createRequire(process.execPath)
+    return Object.keys(cache).filter((path) => path.endsWith(".node"))
+  }
+}
+
+const usesSqlite = (addon: string): boolean => {
+  try {
+    const code = readFileSync(addon)
+    return code.includes("sqlite_master") || code.includes("sqlite3_open")
+  } catch {
+    // A deploy has removed the file, so only its name is left to judge by.
+    return /sql/i.test(addon)
+  }
 }

@@ -2,10 +2,12 @@
  * The session with a Valkey Cluster. It connects at its first use: an agent reads the cluster through the feature
  * `slots`.
  */
+import type { EngineReading } from "@coterie/election"
 import { Context, Duration, Effect, Layer, Schema, Scope } from "effect"
 
 import type { OpenOptions } from "../EngineKind.ts"
-import { type EngineSession, usualInspectTimeout } from "../EngineSession.ts"
+import { type EngineProblem, type EngineSession, usualInspectTimeout } from "../EngineSession.ts"
+import { type HandOver, HandOverFailed } from "../HandOver.ts"
 import type { ValkeyConfig } from "./config.ts"
 import { problemOf, valkeyConnection } from "./connection.ts"
 import {
@@ -17,7 +19,6 @@ import {
   ValkeyFailover,
   ValkeySurvey
 } from "./driver/valkey.ts"
-import { handOverBy } from "./handOver.ts"
 import { clusterTable } from "./health/core/clusterTable.ts"
 import { rearrange } from "./health/core/rearrange.ts"
 import type { MeasureSlots } from "./MeasureSlots.ts"
@@ -101,3 +102,32 @@ const nodesOf = Effect.fnUntraced(function* (cluster: ValkeyCluster["Service"], 
     ]
   }
 })
+
+const kinds = { blocked: "notNow", denied: "refused", timedOut: "unknown", unknown: "unknown" } as const
+
+/** A member's first alias is its node id. */
+const serverOf = ({ members }: EngineReading, name = "") => {
+  const member = members.find((one) => one.name === name)
+  return { address: member?.address ?? name, id: member?.aliases?.[0] ?? "" }
+}
+
+/** Hands a shard over with a plain `CLUSTER FAILOVER`, which loses no write. */
+const handOverBy = (connect: Effect.Effect<ValkeyFailover["Service"], EngineProblem>): HandOver => {
+  const failover = Effect.mapError(connect, ({ detail }) => new HandOverFailed({ kind: "notNow", detail }))
+  return {
+    // The primary needs the right too, to take the shard back.
+    check: Effect.fnUntraced(function* ({ group, reading }) {
+      const addresses = group.copies.map(({ member }) => serverOf(reading, member).address)
+      const { blockers, unchecked } = yield* (yield* failover).checkRights(addresses)
+      const detail = blockers.map(({ problem, remedy }) => `${problem}; ${remedy}`).join("; ")
+      return blockers.length === 0 ? unchecked : yield* new HandOverFailed({ kind: "refused", detail })
+    }),
+    run: Effect.fnUntraced(function* ({ group, reading, to }) {
+      yield* Effect.mapError(
+        (yield* failover).promote(serverOf(reading, to), serverOf(reading, group.leader)),
+        ({ detail, kind }) => new HandOverFailed({ kind: kinds[kind], detail })
+      )
+      return to
+    })
+  }
+}

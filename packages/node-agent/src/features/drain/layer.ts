@@ -1,7 +1,11 @@
 /** Starts the feature `drain`. */
+import { Membership } from "@coterie/membership"
 import { type Decided, Overrides as StoredOverrides } from "@coterie/rebalancer"
 import { DateTime, Effect, Layer } from "effect"
 
+import { hasVote } from "../../config/voters.ts"
+import { PeerNetwork } from "../../peers/PeerNetwork.ts"
+import { AgentElection } from "../../runtime/election/AgentElection.ts"
 import { Status } from "../../runtime/status/Status.ts"
 import { followOverrides } from "./followOverrides.ts"
 import { serveOverrides } from "./handlers.ts"
@@ -11,8 +15,7 @@ import { makeTurns } from "./makeTurns.ts"
 import { Overrides } from "./Overrides.ts"
 import { overridesStatus } from "./status.ts"
 import { Turns } from "./Turns.ts"
-import { Workloads } from "./Workloads.ts"
-import { leadershipWorkload } from "./workloads/leadershipWorkload.ts"
+import { Workloads, type WorkloadSource } from "./Workloads.ts"
 import { makeWorkloads } from "./workloads/makeWorkloads.ts"
 import { watchDrains } from "./workloads/watchDrains.ts"
 
@@ -45,3 +48,23 @@ const summarize = ({ drained, paused }: Decided) => {
   if (paused === null) return drained.length === 0 ? undefined : { drained }
   return { drained, pausedUntil: DateTime.formatIso(DateTime.makeUnsafe(paused.untilMillis)) }
 }
+
+/** The leader holds it, unless it is drained and has no other member to lead. */
+const leadershipWorkload = Effect.gen(function* () {
+  const { agents } = yield* PeerNetwork
+  const { election } = yield* AgentElection
+  const { members } = yield* Membership
+  const workload = { kind: "leadership", name: "agents" }
+  const on = Effect.fnUntraced(function* (node: string, { drained }: Decided) {
+    if (election === undefined || (yield* election.leadership).leader !== node) return []
+    if (!drained.includes(node)) return [workload]
+    const others = (yield* members).filter(({ id }) => id !== node)
+    if (others.length === 0) return []
+    const hasSuccessor = others.some(
+      ({ id, state }) =>
+        (state === "alive" || state === "suspect") && hasVote(agents.config(), id) && !drained.includes(id)
+    )
+    return [hasSuccessor ? workload : { ...workload, stays: "no other agent can lead: start or undrain a voter" }]
+  })
+  return { kind: workload.kind, on } satisfies WorkloadSource
+})

@@ -3,7 +3,11 @@ import { Membership } from "@coterie/membership"
 import { Duration, Effect, Option } from "effect"
 
 import { CurrentConfig } from "../../config/CurrentConfig.ts"
+import type { GroupsSeen } from "../../engines/core/chooseReadings.ts"
 import { EngineHealth, type EngineReport } from "../../engines/EngineHealth.ts"
+import type { GroupView, ReplicaView } from "../../engines/groups/core/groupView.ts"
+import { replicaKey } from "../../engines/groups/core/replicaHealth.ts"
+import { groupsReading, replicasById } from "../../engines/groups/groupsReading.ts"
 import type { PeerNetwork } from "../../peers/PeerNetwork.ts"
 import type { AgentElection } from "../../runtime/election/AgentElection.ts"
 import { missingLeader } from "../../runtime/election/missingLeader.ts"
@@ -16,7 +20,6 @@ import { checkAgents } from "./checkAgents.ts"
 import type { ClusterView } from "./core/clusterView.ts"
 import { countEarlyChecks, faultsIn, restAfterCheck } from "./core/watchPace.ts"
 import { Groups } from "./Groups.ts"
-import { groupsByEngine } from "./groupsByEngine.ts"
 import { groupLeaderRecorder } from "./history/recordLeaders.ts"
 import { makeGroupMetrics } from "./observe/groupMetrics.ts"
 import { asOfObservations } from "./reports/storeReport.ts"
@@ -88,3 +91,39 @@ const watchGroups = Effect.fnUntraced(function* (
   })
   return yield* Effect.forever(round)
 })
+
+/** The groups by engine. `engines` are those beside this agent; the view's first observation is this agent's. */
+const groupsByEngine = (
+  { gone, groups, sights: [own] }: ClusterView,
+  engines: ReadonlyArray<{ readonly name: string; readonly prefix: string; isHosted?(): boolean }>
+): ReadonlyArray<GroupsSeen> => {
+  const listed = new Set(own?.groups.map(({ group }) => group))
+  const ownReplicas = new Set(
+    groups.filter(({ group }) => listed.has(group)).flatMap(({ replicas }) => replicas.map(replicaKey))
+  )
+  // An engine node may list only the groups of which it has a replica.
+  const isPlatform = engines.some((engine) => engine.isHosted?.() === true)
+  const isOwn = ({ group, replicas }: GroupView) =>
+    isPlatform || listed.has(group) || replicas.some((replica) => ownReplicas.has(replicaKey(replica)))
+  const byEngine = Map.groupBy(groups, (view) =>
+    isOwn(view) ? engines.find(({ prefix }) => view.group.startsWith(prefix)) : undefined
+  )
+  const agentsOf = (id: string, replicas: ReadonlyArray<ReplicaView>) => [
+    ...new Set(replicas.flatMap(({ agents }) => agents)),
+    ...gone.filter((agent) => agent.replicas.includes(id)).map((agent) => agent.id)
+  ]
+  const failed = own?.groups.filter(({ trouble }) => trouble !== undefined) ?? []
+  const alarms = new Map(own?.groups.map((one) => [one.group, one.alarms]))
+  return [...engines, ...(byEngine.has(undefined) ? [undefined] : [])].map((engine) => {
+    const views = byEngine.get(engine) ?? []
+    return {
+      name: engine?.name ?? "",
+      reading: groupsReading(views),
+      agents: new Map([...replicasById(views)].map(([id, replicas]) => [id, agentsOf(id, replicas)])),
+      alarms,
+      hasFailedHere:
+        engine !== undefined &&
+        (own?.trouble !== undefined || failed.some(({ group }) => group.startsWith(engine.prefix)))
+    }
+  })
+}

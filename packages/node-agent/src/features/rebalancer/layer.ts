@@ -1,5 +1,6 @@
 /** Starts the feature `rebalancer` over the ports that earlier features provide. */
-import { Placement, Planner } from "@coterie/rebalancer"
+import { ConsensusGroups } from "@coterie/election"
+import { ElectionGate, Placement, Planner } from "@coterie/rebalancer"
 import { Context, Effect, Layer, Option } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"
@@ -7,8 +8,8 @@ import type { Runtime } from "../../Feature.ts"
 import { Status } from "../../runtime/status/Status.ts"
 import type { Overrides } from "../drain/Overrides.ts"
 import type { Workloads } from "../drain/Workloads.ts"
+import { Groups } from "../groups/Groups.ts"
 import type { RebalancerConfig } from "./config.ts"
-import { electionGate } from "./electionGate.ts"
 import { serveBalance } from "./handlers.ts"
 import { FencedDispatcher, givenDispatcher } from "./shards/FencedDispatcher.ts"
 import { makeShardBalance } from "./shards/makeShardBalance.ts"
@@ -58,3 +59,18 @@ const placementLayer = (settings: RebalancerConfig["rebalancer"]) =>
       yield* serveBalance(shardBalancer(balance))
     })
   ).pipe(Layer.provideMerge(Layer.effect(ShardBalance, makeShardBalance(settings))))
+
+/**
+ * What holds the sweeps back: the gate of an earlier feature; otherwise the elections of this agent's engine, if it has
+ * one.
+ */
+const electionGate: Layer.Layer<ElectionGate> = Layer.unwrap(
+  Effect.gen(function* () {
+    const given = yield* Effect.serviceOption(ElectionGate)
+    if (Option.isSome(given)) return Layer.succeedContext(Context.make(ElectionGate, given.value))
+    const engine = Option.getOrUndefined(yield* Effect.serviceOption(Groups))?.engine
+    return engine === undefined
+      ? ElectionGate.layerAlwaysReady
+      : Layer.provide(ElectionGate.layerConsensusGroups, Layer.succeed(ConsensusGroups, engine))
+  })
+)

@@ -3,6 +3,7 @@ import { join } from "node:path"
 
 import {
   ChangingVoters,
+  Election,
   FilePromiseStore,
   FollowedElection,
   HeartbeatLeaseTransport,
@@ -15,7 +16,7 @@ import {
 } from "@coterie/election"
 import { configOf } from "@coterie/election/internal/core/leasedQuorumState"
 import { Heartbeats, OptionInvalid } from "@coterie/membership"
-import { Cause, Duration, Effect, Layer, Schema, Stream } from "effect"
+import { Cause, Duration, Effect, Layer, Schedule, Schema, Stream } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"
 import { openStateFolder } from "../../config/files/stateFolder.ts"
@@ -25,7 +26,6 @@ import { type OwnList, termFloor, voterIds } from "../../peers/agents/core/ownLi
 import type { KeptAgents } from "../../peers/agents/keepList.ts"
 import type { ElectionStrategy } from "./AgentElection.ts"
 import { changingElection } from "./changingElection.ts"
-import { markFounder } from "./markFounder.ts"
 
 /** The strategy that every agent has. A node without a vote follows the election. */
 export const builtInStrategies = (agents: KeptAgents): Readonly<Record<string, ElectionStrategy>> => ({
@@ -137,3 +137,29 @@ const damagedNote = ({ message, path }: NoteFileFailed) =>
     key: "node.stateFolder",
     detail: `${message}; replace ${path} with a copy from the agents' leader`
   })
+
+/**
+ * A voter records that it has voted under the configured list: rule 6 of `@coterie/election/internal/core/voterList`.
+ * Watches the election until this agent has lent its vote to a leader, or uses a stored list.
+ */
+const markFounder = (agents: KeptAgents): Layer.Layer<never, never, Election> =>
+  Layer.effectDiscard(
+    Effect.gen(function* () {
+      const { explain, self } = yield* Election
+      // Its own bid does not count: a voter with an empty directory may bid before it hears of a stored list.
+      const look = Effect.flatMap(explain, ({ members }) =>
+        mayBecomeFounder(agents) && members.some(({ grants, id }) => id === self && grants === true)
+          ? agents.becomeFounder
+          : Effect.void
+      )
+      yield* look.pipe(
+        Effect.tapError(({ message }) => Effect.logWarning(message)),
+        Effect.retry(Schedule.spaced("1 minute")),
+        Effect.repeat({ while: () => mayBecomeFounder(agents), schedule: Schedule.spaced("200 millis") }),
+        Effect.forkScoped
+      )
+    })
+  )
+
+const mayBecomeFounder = (agents: KeptAgents): boolean =>
+  agents.current().votes && agents.current().list.version === 0 && !agents.isFounder()

@@ -4,9 +4,10 @@ import { Effect, type FileSystem, Redacted, Semaphore } from "effect"
 import { writtenValues } from "../../config/describeConfig.ts"
 import { type ConfigSources, readConfig } from "../../config/loadConfig.ts"
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
+import { enginesOf } from "../../config/sections/backendSchema.ts"
+import { tableOf } from "../../core/featureTable.ts"
 import type { Feature } from "../../Feature.ts"
 import { configSchema } from "../configSchema.ts"
-import { reloadableKeys } from "./reloadableKeys.ts"
 import { type PrepareReload, type Reloader, ReloadFailed } from "./Reloader.ts"
 import { type Change, changesBetween, isWithin, type Settings, settingsOf } from "./settings.ts"
 
@@ -113,4 +114,23 @@ const refuseEmptySecrets = (settings: Settings, changed: ReadonlyArray<string>) 
     return file !== undefined && isEmpty ? [`${key}_file: ${file.shown} is empty`] : []
   })
   return problems.length === 0 ? Effect.void : Effect.fail(invalid(...problems))
+}
+
+/**
+ * The keys and whole sections that a reload may change: those of the runtime, of the features, and of the configured
+ * engines.
+ */
+export const reloadableKeys = (
+  features: ReadonlyArray<Feature>,
+  config: Pick<RuntimeConfig, "backend" | "backends">
+): ReadonlyArray<string> => {
+  const kinds = tableOf(features, "backend.kind", ({ engines }) => engines)
+  return [
+    "diagnosis.ignore",
+    "telemetry.log.level",
+    ...features.flatMap(({ reloadable = [] }) => reloadable),
+    ...enginesOf(config).flatMap(({ engine, path }) =>
+      (kinds[engine.kind]?.reloadable ?? []).map((key) => [...path, key].join("."))
+    )
+  ]
 }

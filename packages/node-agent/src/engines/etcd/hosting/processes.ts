@@ -17,7 +17,6 @@ import type { EtcdConfig } from "../config.ts"
 import { addAccount, gainAccess } from "./addAccount.ts"
 import { adminOf } from "./adminOf.ts"
 import { checkPages } from "./checkPages.ts"
-import { gaugeOf } from "./core/gaugeOf.ts"
 import { commitLog, readLog, walPath } from "./logFiles.ts"
 import { streamSnapshot } from "./streamSnapshot.ts"
 
@@ -290,3 +289,7 @@ const clearAlarms = Effect.fnUntraced(function* (access: Access, url: string) {
   yield* Effect.forEach(alarms, admin.disarm)
   return [...names].map((name) => `cleared the backup's alarm ${name}; ${alarmAdvice[name] ?? "check the group"}`)
 }, Effect.scoped)
+
+/** The value of a metric without labels, or NaN if the release lacks it. */
+const gaugeOf = (metrics: string, name: string): number =>
+  Number(new RegExp(`^${name} (\\S+)$`, "m").exec(metrics)?.[1])

@@ -4,7 +4,8 @@ import { Effect, Option } from "effect"
 import { ask } from "../../../cli/client/askAgent.ts"
 import { CliFailure, exitCode, usageError } from "../../../cli/exit.ts"
 import { note, noteMissing, printReport } from "../../../cli/print/output.ts"
-import { whyPrimary } from "../../groups/cli/whyPrimary.ts"
+import { PrimariesApi } from "../../groups/api.ts"
+import { PrimariesReport } from "../../groups/responses.ts"
 import { LocalityGroup } from "../api.ts"
 import { ExplainGroupReport, LocalityPlanReport, RttReport } from "../responses.ts"
 import { describeGroupExplanation, describePlan } from "./describeLocality.ts"
@@ -74,4 +75,14 @@ export const showPlan = Effect.fnUntraced(function* (assumptions: ReadonlyArray<
     yield* note(
       "no plan: no reachable agent has measurements for a group that it leads now, or the policy is nearestPeer, which cannot plan"
     )
+})
+
+/** Says why the shard's primary is where it is. Fails with `otherwise` where the agents know no primaries. */
+const whyPrimary = Effect.fnUntraced(function* (group: string, otherwise: CliFailure) {
+  const report = yield* ask(PrimariesApi, (agent) => agent.state.primaries({ query: { group } })).pipe(
+    // The agent refuses if it places no primaries, or does not know the group.
+    Effect.mapError((failure) => (failure.code === exitCode.refused ? otherwise : failure))
+  )
+  if (report.groups.length === 0) return yield* otherwise
+  yield* printReport(PrimariesReport, report, () => report.groups.flatMap(({ sentences }) => sentences))
 })

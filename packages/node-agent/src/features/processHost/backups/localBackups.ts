@@ -7,7 +7,7 @@ import { syncFolder } from "@coterie/membership/internal/replaceFile"
 import type { BackupStore } from "@coterie/rebalancer"
 import { Clock, Duration, Effect, type Scope, Semaphore, Struct } from "effect"
 
-import { checkLabel, checksumMismatch, labelled } from "../../../hosting/backups/backupLabel.ts"
+import { checkLabel, checksumMismatch, endsWithHash, labelled } from "../../../hosting/backups/backupLabel.ts"
 import { formatName, parseName } from "../../../hosting/backups/backupName.ts"
 import { describeContent } from "../../../hosting/backups/describeBackup.ts"
 import {
@@ -26,7 +26,6 @@ import { toolsOf } from "../profiles.ts"
 import type { HostParts, ReplicaHome } from "../replicaHome.ts"
 import type { ReplicaRecord } from "../replicaRecord.ts"
 import { type BackupFile, type BackupIndex, openBackupIndex, sizeOfFile } from "./backupIndex.ts"
-import { isSound } from "./checkBackup.ts"
 import { copyBackups } from "./copyBackups.ts"
 import { expiredAmong, newestById } from "./core/retention.ts"
 import { lastBackupIn, requireMounted } from "./requireMounted.ts"
@@ -263,4 +262,27 @@ const prune = Effect.fnUntraced(function* (
   const forgotten = gone.filter((path) => !lastBackups.has(path))
   for (const path of forgotten) index.entries.delete(path)
   if (justEnded.length + misdated.length + forgotten.length > 0) yield* index.save
+})
+
+/**
+ * Reads a whole backup, to find damage since it was written. An earlier release's snapshot of etcd has a checksum too,
+ * and its SQLite file has none.
+ */
+const isSound = Effect.fnUntraced(function* (index: BackupIndex, file: BackupFile) {
+  const { group, hasChecksum, isDamaged = false, name, path, sizeBytes } = file
+  const matches = yield* tryTo(`check ${path}`, async (signal) =>
+    // Only a snapshot of etcd has 32 bytes after its pages.
+    hasChecksum === true || sizeBytes % 512 === 32 ? endsWithHash(path, signal) : true
+  )
+  if (isDamaged === !matches) return matches
+  index.update(path, { isDamaged: !matches })
+  if (!matches)
+    yield* Effect.logWarning("a backup no longer matches its checksum; check its disk", {
+      event: "replicas.backup_damaged",
+      group,
+      backup: name
+    })
+  // If this fails, the next agent finds the damage again.
+  yield* Effect.ignore(index.save)
+  return matches
 })

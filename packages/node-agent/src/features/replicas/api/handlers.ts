@@ -1,26 +1,28 @@
 /** Serves the routes of the groups' life cycle. */
+import { listed } from "@coterie/election/rules"
 import { Effect } from "effect"
 
 import { Caller } from "../../../api/Caller.ts"
+import { EngineUnavailable } from "../../../api/problems.ts"
 import { asOf } from "../../../api/responses.ts"
 import { serve } from "../../../api/Routes.ts"
 import { CurrentConfig } from "../../../config/CurrentConfig.ts"
+import { messageOf } from "../../../system/attempt.ts"
 import type { BackupTaker } from "../backups/takeBackup.ts"
 import type { Coordinator } from "../coordinator/askCoordinator.ts"
 import type { CreateRequest, SetRequest } from "../model/coordinatorCalls.ts"
 import { tenancyKey } from "../model/core/groupSettings.ts"
 import type { Tenancy } from "../model/records.ts"
-import type { GroupChange, Overview } from "../model/responses.ts"
+import type { EndpointsReport, GroupChange, Overview } from "../model/responses.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
 import { holdOfReplicas } from "../state/core/holds.ts"
 import type { LastReports } from "../state/lastReports.ts"
 import type { Tenants } from "../tenants/serveTenants.ts"
 import { makeAddress, makeCheckPort } from "./address.ts"
-import { backUpNow } from "./backups.ts"
 import { checkFields } from "./checkFields.ts"
 import { makeEndpoints } from "./endpoints.ts"
 import { makeRestores, withBackup } from "./restores.ts"
-import { GroupBackupApi, GroupListApi, ReplicasApi } from "./routes.ts"
+import { BackupFailed, GroupBackupApi, GroupListApi, ReplicasApi } from "./routes.ts"
 
 interface RequestedGroup {
   readonly replicas?: number | undefined
@@ -202,4 +204,33 @@ const listRow = ({ replicas, wanted, ...group }: Overview["groups"][number]) => 
   ...group,
   replicas: wanted,
   voters: replicas.filter(({ isUp, role }) => isUp && (role === "leader" || role === "voter")).length
+})
+
+/**
+ * Takes a backup on request. It asks the nodes, so it works without a coordinator.
+ *
+ * Tries one voter after the other. The leader comes late, because every write waits for it. The nodes that could not
+ * list their backups come last. `hold` says why the agents keep other replicas stopped.
+ */
+const backUpNow = Effect.fnUntraced(function* (
+  { takeAt }: BackupTaker,
+  { endpoints, group }: Omit<typeof EndpointsReport.Type, "schema">,
+  unreachable: ReadonlyArray<string>,
+  hold: string | undefined
+) {
+  const order = endpoints
+    .toReversed()
+    .toSorted((one, other) => Number(unreachable.includes(one.node)) - Number(unreachable.includes(other.node)))
+  const failures = new Map<string, ReadonlyArray<string>>()
+  for (const { name, node } of order) {
+    const result = yield* Effect.result(takeAt(node, { group, name }))
+    if (result._tag === "Success") return { schema: "group-backup/v1" as const, group, ...result.success }
+    const why = messageOf(result.failure)
+    failures.set(why, [...(failures.get(why) ?? []), node])
+  }
+  if (failures.size === 0) return yield* new EngineUnavailable({ detail: `no voter of group ${group} is running` })
+  const reasons = [...failures].map(([why, nodes]) => `on ${listed(nodes.toSorted())}, ${why}`)
+  return yield* new BackupFailed({
+    detail: `group ${group} was not backed up: ${reasons.concat(hold ?? []).join("; ")}`
+  })
 })

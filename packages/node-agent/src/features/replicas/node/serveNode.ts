@@ -1,9 +1,12 @@
 /** Serves the coordinator's calls on this node, and lets the coordinator call any node. */
+import type { EngineReading } from "@coterie/election"
 import type { PeerCall } from "@coterie/membership"
 import { Clock, Duration, Effect, Struct } from "effect"
 
 import { CurrentConfig } from "../../../config/CurrentConfig.ts"
 import type { RuntimeConfig } from "../../../config/runtimeConfig.ts"
+import { groupOfFinding } from "../../../engines/core/groupOfFinding.ts"
+import { EngineHealth } from "../../../engines/EngineHealth.ts"
 import { type ReplicaFailure, toSentence } from "../../../hosting/replicaFailure.ts"
 import { awaitsVote } from "../../../peers/agents/keepList.ts"
 import { delegate } from "../../../peers/delegate.ts"
@@ -30,7 +33,6 @@ import { followTenancies } from "../tenants/applyTenancy.ts"
 import { makeBootstrapper } from "./bootstrap.ts"
 import { makeTombstoneSweeper, purgeGroup } from "./deletions.ts"
 import { fenceEnded } from "./fenceEnded.ts"
-import { followOutages } from "./followOutages.ts"
 import { followPermissions } from "./followPermissions.ts"
 import { makeCommandHandler } from "./hostCommands.ts"
 import { serveBackupList } from "./listBackups.ts"
@@ -165,3 +167,24 @@ const lastEntryOf = (named: Named, node: LocalNode, local: LocalReplicas) =>
     Effect.flatMap((replica) => (replica === undefined ? Effect.undefined : node.host.lastEntry(replica))),
     Effect.match({ onSuccess: (last) => last ?? null, onFailure: () => null })
   )
+
+/**
+ * An outage is a local group that fails its clients although it has a leader, such as one over its quota. Returns a
+ * function that gives the outages of the last background check. A report must not wait for the first one.
+ */
+const followOutages = Effect.fnUntraced(function* ({ afterEachPoll }: LocalReplicas) {
+  const { latest } = yield* EngineHealth
+  let outages: ReturnType<typeof outagesIn> = []
+  yield* afterEachPoll(
+    Effect.map(latest, (reports) => (outages = reports.flatMap(({ reading }) => outagesIn(reading))))
+  )
+  return () => outages
+})
+
+const outagesIn = ({ findings, groups }: EngineReading) =>
+  findings
+    .filter(({ impairs, level }) => level === "outage" && impairs !== "view")
+    .flatMap((finding) => {
+      const group = groupOfFinding(finding, groups) ?? (groups.length === 1 ? groups[0] : undefined)
+      return group === undefined ? [] : [{ group: group.name, summary: finding.summary }]
+    })
