@@ -10,9 +10,8 @@ import { Context, Effect, Layer, Schema } from "effect"
 import { shardSetOptions } from "./shards/model/ShardsOptions.ts"
 import { KindSupervisor } from "./shards/node/KindSupervisor.ts"
 import { ShardDirectory } from "./shards/node/ShardDirectory.ts"
-import { bootstrap, type BootstrapFailure, clusterOptions, clusterProblem, intervalOf } from "./shards/run/bootstrap.ts"
-import { serveOps } from "./shards/run/serveOps.ts"
-import { refuseOption, superviseKinds } from "./shards/run/superviseKinds.ts"
+import { type BootstrapFailure, clusterOptions, clusterProblem } from "./shards/run/bootstrap.ts"
+import { clusterLayer, refuseOption } from "./shards/run/clusterLayer.ts"
 
 const Options = Schema.Struct({
   /**
@@ -56,10 +55,7 @@ export const ShardCluster = {
   ): Layer.Layer<Election | Membership | PeerCalls | ShardDirectory, Exclude<BootstrapFailure, OptionInvalid>> =>
     Layer.unwrap(
       Effect.map(checkOptions("ShardCluster", Options, input), (options) =>
-        Layer.merge(Layer.effect(KindSupervisor, superviseKinds(options)), serveOps(options)).pipe(
-          // Without it, no shard would get an owner while a process without kinds leads.
-          Layer.provideMerge(ShardDirectory.layer({ interval: intervalOf(options) })),
-          Layer.provideMerge(bootstrap(options)),
+        clusterLayer(options).pipe(
           Layer.catchTag("OptionInvalid", (error) => Layer.effectContext<Provided, never, never>(refuseOption(error))),
           Layer.flatMap((all) => Layer.succeedContext(namedOnly(all)))
         )

@@ -21,11 +21,11 @@ import { type KindHandlers, kindHandlers, kindState } from "./shards/kinds/kindH
 import { type KindLayer, type KindParts, layerOfKinds, partsOf } from "./shards/kinds/kindLayers.ts"
 import type { Unchecked } from "./shards/kinds/messageCodec.ts"
 import { codecsOf, type Messages, type ShardKindOptions } from "./shards/kinds/Messages.ts"
+import { makeLocalShards } from "./shards/memory/localShards.ts"
 import type { ShardsService } from "./shards/model/ShardsService.ts"
 import type { ShardState, StateQuestion } from "./shards/model/ShardState.ts"
 import { makeClusterShards } from "./shards/node/clusterShards.ts"
 import type { ShardsOptionsInput } from "./shards/node/layerOptions.ts"
-import { makeLocalShards } from "./shards/node/localShards.ts"
 import type { ShardCode } from "./shards/standbys/hostWork.ts"
 import type { RunWithState } from "./shards/standbys/promote.ts"
 

@@ -7,20 +7,19 @@ import { untilAborted } from "@coterie/election/internal/untilAborted"
 import { untilProcessStops } from "@coterie/election/internal/untilProcessStops"
 import type { OptionsInput } from "@coterie/membership/internal/options"
 import { layerLogger } from "@coterie/membership/internal/programLogger"
-import { Cause, Deferred, Duration, Effect, Exit, Fiber, Layer, Predicate, type Schema } from "effect"
+import { Cause, Deferred, Duration, Effect, Exit, Fiber, Layer, Predicate, Record, type Schema, Struct } from "effect"
 
 import type { ShardOwner } from "./shards/model/ShardsService.ts"
-import { ClusterShards } from "./shards/node/clusterShards.ts"
+import { makeClusterShards } from "./shards/node/clusterShards.ts"
+import { type Handover, makeJointStop } from "./shards/node/jointStop.ts"
 import { asyncAdapter, type RunFunction } from "./shards/promises/asyncAdapter.ts"
 import { checkProgramOptions, type ProgramOptions } from "./shards/promises/programOptions.ts"
 import { type PromiseCalls, promiseCalls } from "./shards/promises/promiseApi.ts"
 import { promiseReads, type PromiseReads, type StateOptions } from "./shards/promises/promiseState.ts"
 import type { ShardTypes } from "./shards/promises/QuestionTypes.ts"
-import { RunOptions } from "./shards/run/bootstrap.ts"
+import { clusterOptions, RunOptions } from "./shards/run/bootstrap.ts"
+import { clusterLayer } from "./shards/run/clusterLayer.ts"
 import { metricsText } from "./shards/run/metricsText.ts"
-import { shardsAt } from "./shards/run/shardsAt.ts"
-import { standAside } from "./shards/run/standAside.ts"
-import { beginHandover } from "./shards/run/stopTogether.ts"
 
 export type { CallOptions, OwnedShard, ShardCallResult } from "./shards/promises/promiseApi.ts"
 export type { ProgramLogger as ShardsLogger } from "@coterie/membership/internal/programLogger"
@@ -112,6 +111,9 @@ const endShare = 1.97
  */
 const quietTime = "2 seconds"
 
+/** One signal stops all kinds of this process. */
+const beginHandover = makeJointStop()
+
 /**
  * Joins the cluster, and resolves once other processes can reach this one. Rejects if an option is invalid or the port
  * cannot be opened.
@@ -156,9 +158,10 @@ export const runShards = async <
   const started = Promise.withResolvers<RunningShards<Asked, Answer, Failure, ReadQuestion, ReadAnswer, Answers>>()
   const { promise: ended, resolve: end } = Promise.withResolvers<void>()
 
-  let handover: ReturnType<typeof beginHandover> | undefined
+  let handover: Handover | undefined
 
-  const joinShards = ClusterShards.use(({ caller, leave, reader, shards }) => {
+  const kind = { ...Struct.omit(options, Record.keys(clusterOptions)), ...asyncAdapter(input, ended) }
+  const joinShards = Effect.flatMap(makeClusterShards(kind), ({ caller, leave, reader, shards }) => {
     started.resolve({
       ...promiseCalls<Asked, Answer, Failure, Answers>(caller),
       ...promiseReads(reader),
@@ -177,12 +180,9 @@ export const runShards = async <
     const linger = Effect.raceFirst(Deferred.await(stopCalled), Effect.asVoid(quiet))
     return Effect.onInterrupt(Effect.never, () => {
       const afterOthers = handover?.awaitOthers ?? Effect.void
-      return Effect.andThen(
-        standAside,
-        leave(hook?.programListens() === true ? Effect.andThen(afterOthers, linger) : afterOthers)
-      )
+      return leave(hook?.programListens() === true ? Effect.andThen(afterOthers, linger) : afterOthers)
     })
-  }).pipe(Effect.provide(Layer.provideMerge(shardsAt(options, asyncAdapter(input, ended)), layerLogger(logger))))
+  }).pipe(Effect.scoped, Effect.provide(Layer.provideMerge(clusterLayer(options, options), layerLogger(logger))))
 
   const untilEnd = Effect.gen(function* () {
     const fiber = yield* Effect.forkDetach(joinShards)

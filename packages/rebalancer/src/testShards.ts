@@ -104,7 +104,8 @@ export const testShards = async <
   const options = checkProgramOptions("testShards", Options, input)
   if (!Predicate.isFunction(input.run))
     throw new OptionInvalid({ of: "testShards", option: "run", detail: "run must be a function" })
-  const cluster = makeMemoryCluster(options)
+  let lastToken = 0
+  const cluster = makeMemoryCluster(options, () => ++lastToken)
   const run: RunEffect = (effect) => Effect.runPromise(Effect.provide(effect, layerLogger(input.logger)), { scheduler })
   const start = (self: string) =>
     startTestHost<Asked, Answer, Failure, State, ReadQuestion, ReadAnswer, Answers>(cluster, run, {

@@ -1,10 +1,10 @@
 /** The shards beneath kinds and `runShards`, without codecs: values and errors travel as they do for `runShards`. */
 import { Context, Effect, Layer, Stream } from "effect"
 
+import { makeLocalShards } from "../../src/shards/memory/localShards.ts"
 import { ShardLease } from "../../src/shards/model/ShardLease.ts"
 import type { ShardsService } from "../../src/shards/model/ShardsService.ts"
 import { makeClusterShards } from "../../src/shards/node/clusterShards.ts"
-import { makeLocalShards } from "../../src/shards/node/localShards.ts"
 
 export class BareShards extends Context.Service<BareShards, ShardsService>()("test/BareShards") {
   static readonly layer = (options) =>

@@ -4,7 +4,7 @@ import { AsyncLocalStorage } from "node:async_hooks"
 import type { Election } from "@coterie/election"
 import type { Membership, PeerCalls } from "@coterie/membership"
 import { type ShardCallFailed, ShardKind } from "@coterie/rebalancer"
-import { ClusterShards } from "@coterie/rebalancer/-/src/shards/node/clusterShards.ts"
+import { makeClusterShards } from "@coterie/rebalancer/-/src/shards/node/clusterShards.ts"
 import { asyncAdapter } from "@coterie/rebalancer/-/src/shards/promises/asyncAdapter.ts"
 import { promiseCalls } from "@coterie/rebalancer/-/src/shards/promises/promiseApi.ts"
 import { Context, Effect, Fiber, FiberSet, Layer, Schedule, Schema } from "effect"
@@ -133,7 +133,7 @@ const AsStarter = Context.Reference("@coterie/tools-simulator/calls/services/AsS
  */
 const withPromises: NodeLayer = (options) => {
   const scenario = { ...options.scenario, hasFinalizers: false }
-  const shards = Effect.map(Effect.context(), (context) => {
+  const shards = Effect.flatMap(Effect.context(), (context) => {
     const runPromise = <A, E>(effect: Effect.Effect<A, E>, options: Effect.RunOptions) =>
       Effect.runPromiseWith(Context.add(context, AsStarter, AsyncLocalStorage.snapshot()))(effect, options)
     const code = asyncAdapter<CallTree, null, never, never, never, never, CallTree, Error>(
@@ -156,9 +156,9 @@ const withPromises: NodeLayer = (options) => {
       },
       new Promise(() => undefined)
     )
-    return ClusterShards.layer({ name: "all", shards: kindCount * shardsPerKind, ...(options.ownsShards && code) })
+    return makeClusterShards({ name: "all", shards: kindCount * shardsPerKind, ...(options.ownsShards && code) })
   })
-  const service = ClusterShards.useSync(({ caller, shards: { drain, ready } }) => {
+  const service = Effect.map(shards, ({ caller, shards: { drain, ready } }) => {
     const { call } = promiseCalls<CallTree, null, Error, never>(caller)
     return TreeService.of({
       call: (tree) => Effect.tryPromise({ try: () => call(keyOf(tree), tree, patiently), catch: asFailure }),
@@ -166,7 +166,7 @@ const withPromises: NodeLayer = (options) => {
       ready
     })
   })
-  return Layer.provide(Layer.effect(TreeService, service), Layer.unwrap(shards))
+  return Layer.effect(TreeService, service)
 }
 
 /** A call rejects with nothing else. */

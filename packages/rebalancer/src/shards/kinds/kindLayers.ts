@@ -4,16 +4,16 @@
  * Layers cannot depend on each other in a circle, so the kinds are built as one layer. Each gets a stand-in for all of
  * them, itself included, whose calls wait until the last one is built.
  *
- * They also stop as one. Suppose that a room's handler calls a user, and the process stops. If the users stopped first,
- * their caller would be gone while rooms still handle calls. So every kind hands its shards over, and only then do
- * their calls end. In the last process, the running calls of all kinds end before any shard stops.
+ * They also stop as one (`node/jointStop.ts`). In the last process, the running calls of all kinds end before any shard
+ * stops.
  */
 import { OptionInvalid } from "@coterie/membership/internal/options"
-import { Context, Deferred, Effect, Latch, Layer, type Scope } from "effect"
+import { Context, Deferred, Effect, Layer, type Scope } from "effect"
 
 import type { HandlerTotal, StopGroup } from "../host/runningHandlers.ts"
 import type { ShardsService } from "../model/ShardsService.ts"
 import { deferredShards } from "../node/deferredShards.ts"
+import { makeJointStop } from "../node/jointStop.ts"
 
 /** Shards that have been built. */
 interface Started {
@@ -63,18 +63,16 @@ export const layerOfKinds = (kinds: ReadonlyArray<KindParts>): Layer.Layer<never
   )
 
 const leaveTogether = (kinds: ReadonlyArray<Started>): Effect.Effect<void> => {
-  const leaving = kinds.map(({ leave }) => ({ leave, handedOver: Latch.makeUnsafe() }))
+  const beginHandover = makeJointStop()
   const totals = kinds.map(({ handlers }) => handlers)
-  const all = Effect.forEach(leaving, ({ handedOver }) => handedOver.await, { discard: true })
-  return Effect.forEach(
-    leaving,
-    ({ handedOver, leave }) =>
-      Effect.ensuring(
-        leave(Effect.andThen(handedOver.open, all), () => totals),
-        handedOver.open
-      ),
-    { concurrency: "unbounded", discard: true }
-  )
+  const leaving = kinds.map(({ leave, shards }) => {
+    const { awaitOthers, end } = beginHandover(shards.name)
+    return Effect.ensuring(
+      leave(awaitOthers, () => totals),
+      end
+    )
+  })
+  return Effect.all(leaving, { concurrency: "unbounded", discard: true })
 }
 
 /** Throws `OptionInvalid` for any other layer, which callers without a compiler can pass. */

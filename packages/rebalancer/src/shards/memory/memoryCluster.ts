@@ -1,4 +1,7 @@
-/** Hosts that share a table of owners in memory, in place of an election, a coordinator and a network. */
+/**
+ * The cluster of `testShards` and `layerLocal`. Its hosts share a table of owners in memory, in place of an election, a
+ * coordinator and a network.
+ */
 import { type NodeId, OptionInvalid } from "@coterie/membership"
 import { Deferred, type Duration, Effect, Exit, Scope, Semaphore } from "effect"
 
@@ -8,12 +11,13 @@ import { makeCallQueue } from "../calls/callQueue.ts"
 import { OwnCaller } from "../calls/OwnCaller.ts"
 import { shardOfKey } from "../core/shardOfKey.ts"
 import { handOverTime } from "../host/leaveShards.ts"
-import type { ShardOwn, ShardWork } from "../host/shardWork.ts"
+import type { StopGroup } from "../host/runningHandlers.ts"
+import type { ShardWork } from "../host/shardWork.ts"
 import type { ShardOwner } from "../model/ShardsService.ts"
-import { type StartWatch, watchStarts } from "../node/watchStarts.ts"
 import { deliverReads, type ShardCode, soleHost } from "../standbys/hostWork.ts"
 import { makeReader, type ReadRoute } from "../standbys/readCopies.ts"
 import { spreadEvenly } from "./core/spreadEvenly.ts"
+import { type StartWatch, watchStarts } from "./watchStarts.ts"
 
 interface Host {
   readonly self: NodeId
@@ -34,12 +38,13 @@ export interface MemoryClusterOptions {
   readonly handOver: Duration.Duration
 }
 
-export const makeMemoryCluster = (options: MemoryClusterOptions) => {
-  const { handOver, name, shards: count } = options
+/** `nextToken` gives each new owner of a shard its token. */
+export const makeMemoryCluster = (options: MemoryClusterOptions, nextToken: () => number) => {
+  const { name, shards: count } = options
   const running = new Map<NodeId, Host>()
   /** The hosts that take shards. */
   const takers = new Set<Host>()
-  const { owners, rebalance } = makePlacement(count, takers, handOver)
+  const { owners, rebalance } = makePlacement(options, takers, nextToken)
   const starts = watchStarts(count)
   const send: Send = (attempt, onReply) => {
     const host = owners[attempt.shard]?.host
@@ -54,8 +59,19 @@ export const makeMemoryCluster = (options: MemoryClusterOptions) => {
     refresh: Effect.void
   }
 
+  /** Lets the running calls end, if no host is left to take shards. */
+  const windDown = (group: StopGroup | undefined) =>
+    Effect.suspend(() => {
+      const works = takers.size > 0 ? [] : [...running.values()].map(({ work }) => work)
+      const totals = works.map(({ handlers }) => handlers)
+      return Effect.forEach(works, (work) => work.windDown(group ?? (() => totals)), {
+        concurrency: "unbounded",
+        discard: true
+      })
+    })
+
   /** Adds a host, which gets its shards at the next `rebalance`. */
-  const join = Effect.fnUntraced(function* <State>(self: NodeId, code: ShardCode<State, ShardOwn, never>) {
+  const join = Effect.fnUntraced(function* <State, R, R2>(self: NodeId, code: ShardCode<State, R, R2>) {
     if (running.has(self)) {
       const detail = `a host called ${self} is running already`
       return yield* Effect.die(new OptionInvalid({ of: "testShards", option: "hosts", detail }))
@@ -76,8 +92,9 @@ export const makeMemoryCluster = (options: MemoryClusterOptions) => {
       caller,
       reader,
       isRunning,
-      /** Takes no shards from the next `rebalance` on. */
-      cordon,
+      handlers: host.work.handlers,
+      /** Hands its shards over, or stops them if no host is left. `group` has the other kinds that stop with these. */
+      drain: (group?: StopGroup) => Effect.all([cordon, windDown(group), rebalance], { discard: true }),
       /** Once no host takes shards, its calls no longer wait for an owner. */
       beginStop: Effect.sync(() => (isStopping = true)),
       /** Loses its shards and its calls at once. */
@@ -96,21 +113,15 @@ export const makeMemoryCluster = (options: MemoryClusterOptions) => {
     ownerOf,
     rebalance,
     until: starts.until,
-    /** Lets the running calls end, if no host is left to take shards. */
-    windDown: Effect.suspend(() => {
-      const works = takers.size > 0 ? [] : [...running.values()].map(({ work }) => work)
-      const totals = works.map(({ handlers }) => handlers)
-      return Effect.forEach(works, (work) => work.windDown(() => totals), { concurrency: "unbounded", discard: true })
-    }),
     hasTakers: () => takers.size > 0,
     cordonAll: () => takers.clear()
   }
 }
 
-const startHost = Effect.fnUntraced(function* <State>(
+const startHost = Effect.fnUntraced(function* <State, R, R2>(
   options: MemoryClusterOptions,
   route: Route & Omit<ReadRoute, "local">,
-  code: ShardCode<State, ShardOwn, never>,
+  code: ShardCode<State, R, R2>,
   starts: StartWatch
 ) {
   const { self } = route
@@ -130,18 +141,21 @@ const startHost = Effect.fnUntraced(function* <State>(
 })
 
 /** The owners by shard. `rebalance` spreads the shards over the takers, and returns when all moves have ended. */
-const makePlacement = (count: number, takers: ReadonlySet<Host>, handOver: Duration.Duration) => {
+const makePlacement = (
+  { handOver, shards: count }: MemoryClusterOptions,
+  takers: ReadonlySet<Host>,
+  nextToken: () => number
+) => {
   const owners = Array.from<Ownership | undefined>({ length: count })
   const turns = owners.map(() => Semaphore.makeUnsafe(1))
   let targets = Array.from<Host | undefined>({ length: count })
-  let lastToken = 0
 
   const move = Effect.fnUntraced(function* (shard: number) {
     const before = owners[shard]?.host
     if (before === targets[shard]) return
     if (before !== undefined) yield* Effect.timeoutOption(before.work.handOver(shard), handOverTime(handOver))
     const host = targets[shard]
-    const next = host !== undefined && takers.has(host) ? { host, token: ++lastToken } : undefined
+    const next = host !== undefined && takers.has(host) ? { host, token: nextToken() } : undefined
     owners[shard] = next
     if (next === undefined) return
     const leftMillis = () => (owners[shard] === next ? Infinity : 0)

@@ -42,11 +42,10 @@ export const startTestHost = async <Question, Answer, Failure, State, ReadQuesti
 ): Promise<TestHost<Question, Answer, Failure, ReadQuestion, ReadAnswer, Answers>> => {
   const { handOver, name } = cluster.options
   const { promise: ended, resolve: end } = Promise.withResolvers<void>()
-  const { beginStop, caller, close, cordon, isRunning, reader } = await run(cluster.join(self, work(ended)))
-  const drain = Effect.all([cordon, cluster.windDown, cluster.rebalance], { discard: true })
+  const { beginStop, caller, close, drain, isRunning, reader } = await run(cluster.join(self, work(ended)))
   const kill = Effect.all([close, Effect.sync(end), cluster.rebalance], { discard: true })
   const endCalls = Effect.suspend(() => (cluster.hasTakers() ? caller.finish : Effect.void))
-  const stop = Effect.all([beginStop, drain, endCalls]).pipe(
+  const stop = Effect.all([beginStop, drain(), endCalls]).pipe(
     Effect.timeoutOption(stopTime(handOver)),
     Effect.andThen(kill)
   )
@@ -59,7 +58,7 @@ export const startTestHost = async <Question, Answer, Failure, State, ReadQuesti
     metrics: metricsText,
     ownerOf: cluster.ownerOf,
     ready: () => run(Effect.all([mustRun, cluster.rebalance, started, mustRun], { discard: true })),
-    drain: () => run(drain),
+    drain: () => run(drain()),
     stop: () => run(stop),
     kill: () => run(kill),
     ended

@@ -3,7 +3,7 @@ import { Election } from "@coterie/election"
 import { Membership } from "@coterie/membership"
 import { keepRunning } from "@coterie/membership/internal/keepRunning"
 import { checkOptions } from "@coterie/membership/internal/options"
-import { Context, Deferred, Duration, Effect, Layer, Option, Scope, Struct } from "effect"
+import { Deferred, Duration, Effect, Option, Scope, Struct } from "effect"
 
 import { notMine, refuse, type Send } from "../calls/Attempt.ts"
 import { type Caller, effectCall, makeCaller } from "../calls/callOwner.ts"
@@ -17,34 +17,18 @@ import { ShardsOptions } from "../model/ShardsOptions.ts"
 import type { ShardAccount, ShardOwner, ShardsService } from "../model/ShardsService.ts"
 import { ShardsStopped } from "../model/ShardsStopped.ts"
 import { deliverReads, type ShardCode } from "../standbys/hostWork.ts"
-import { effectRead, makeReader, type Reader } from "../standbys/readCopies.ts"
+import { effectRead, makeReader } from "../standbys/readCopies.ts"
 import { readsOf } from "../standbys/readMessages.ts"
 import { effectSubscribe } from "../streams/subscribe.ts"
 import { joinShards } from "./joinShards.ts"
 import { KindSupervisor } from "./KindSupervisor.ts"
 
-/** `ShardsService`, and what `runShards` needs beyond that service. */
-export class ClusterShards extends Context.Service<
-  ClusterShards,
-  {
-    readonly shards: ShardsService
-    readonly caller: Caller
-    readonly reader: Reader
-    /** Returns once a coordinator has placed shards, and has accepted this process's number of them. */
-    readonly accepted: Effect.Effect<void>
-    /** Whether this process is draining or stopping. */
-    readonly isWithdrawing: () => boolean
-    /** Does now what closing the scope would do first. Between the handover and the end of calls it waits for `linger`. */
-    readonly leave: (linger: Effect.Effect<void>) => Effect.Effect<void>
-  }
->()("@coterie/rebalancer/shards/clusterShards") {
-  static readonly layer = <State, R, R2>(options: Input<State, R, R2>) =>
-    Layer.effect(ClusterShards, makeClusterShards(options))
-}
-
 type Input<State, R, R2> = (typeof ShardsOptions)["~type.make.in"] & ShardCode<State, R, R2>
 
-/** Takes part until the scope closes; then it hands its shards over first. */
+/**
+ * Takes part until the scope closes; then it hands its shards over first. `leave` does that earlier, and waits for its
+ * `linger` between the handover and the end of calls.
+ */
 export const makeClusterShards = Effect.fnUntraced(function* <State, R, R2>(input: Input<State, R, R2>) {
   const supervisor = Option.getOrUndefined(yield* Effect.serviceOption(KindSupervisor))
   const given = { ...Struct.omit(input, ["run", "state"]), interval: input.interval ?? supervisor?.interval }
@@ -108,7 +92,7 @@ export const makeClusterShards = Effect.fnUntraced(function* <State, R, R2>(inpu
   const isWithdrawing = () => host.state.draining || Deferred.isDoneUnsafe(leaving)
   const accepted = host.until(() => host.state.owners.known.version > 0)
   if (supervised !== undefined) yield* inScope(supervised.joined({ shards, accepted, isWithdrawing }))
-  return { shards, caller, reader, accepted, isWithdrawing, handlers: work.handlers, leave }
+  return { shards, caller, reader, handlers: work.handlers, leave }
 })
 
 /** Takes the calls and reads of other processes, and makes those of this one. */

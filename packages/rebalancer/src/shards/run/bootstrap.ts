@@ -12,9 +12,9 @@ import { Time, wrongOption } from "@coterie/membership/internal/options"
 import { Duration, Effect, Layer, Schema } from "effect"
 
 import { ShardsOptions } from "../model/ShardsOptions.ts"
+import type { ShardCount } from "../node/KindSupervisor.ts"
 import type { bootstrapAmongPeers } from "./bootstrapAmongPeers.ts"
 import type { bootstrapAtStore } from "./bootstrapAtStore.ts"
-import type { ShardCount } from "./shardCount.ts"
 
 const {
   backpressureCpu,

@@ -9,10 +9,11 @@ import { logSeldom } from "@coterie/membership/internal/logSeldom"
 import { splitSwimTransport, UdpTransport } from "@coterie/membership/transport/udp"
 import { Context, type Duration, Effect, Layer, Scope } from "effect"
 
+import type { ShardCount } from "../node/KindSupervisor.ts"
 import { firstAnswerTimeout, followHolder } from "./followHolder.ts"
-import { checkShardCount, type ShardCount } from "./shardCount.ts"
 import { sharedByProcess } from "./sharedByProcess.ts"
 import { withStandAside } from "./standAside.ts"
+import { checkNote } from "./storedCount.ts"
 import { givenSecret, makeStoreSecret } from "./storeSecret.ts"
 import { waitForName } from "./waitForName.ts"
 
@@ -42,7 +43,7 @@ export const bootstrapAtStore = (options: StoreBootstrap) =>
       const { count, lease, name, plaintext, self, storeOutage } = options
       const transport = yield* openPort(options)
       const { standAside, store } = withStandAside(yield* LeaseStore, lease)
-      const checkCount = count === undefined ? Effect.void : checkShardCount(store, count)
+      const checkCount = count === undefined ? Effect.void : checkNote(store, count)
       const secret =
         options.secret === undefined ? yield* makeStoreSecret(name, plaintext === true) : givenSecret(options.secret)
       // A store that is down does not hold up the start. The number is checked again before this process coordinates.

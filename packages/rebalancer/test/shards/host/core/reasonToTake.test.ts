@@ -28,6 +28,6 @@ it.each([
   ["such a call while its own calls are ending", { calledMillis: 0, progressMillis: 1500 }, later, 2000, undefined],
   ["a deeper call", { calledMillis: 1000 }, deeper, 1250, "deeper"],
   ["a deeper call beside a slow handler", { calledMillis: 1000, takenMillis: [0, 0, 0, 0] }, deeper, 1250, undefined]
-])("a leaving shard judges %s", (_, changes, label, nowMillis, reason) => {
+])("a leaving shard judges %s", (...[, changes, label, nowMillis, reason]) => {
   assert.strictEqual(reasonToTake({ ...shard, ...changes }, label, nowMillis), reason)
 })

@@ -1,27 +1,63 @@
-/** Gives the kinds of a `ShardCluster` what `runShards` gives its one kind. */
+/**
+ * The one assembly below `ShardCluster` and `runShards`: the place where processes meet, the ports for probes and for
+ * `coterie shards`, and the supervisor of the kinds.
+ */
 import { Election, LeaseStore } from "@coterie/election"
+import type { Membership, PeerCalls } from "@coterie/membership"
 import { closingTimeout } from "@coterie/membership/internal/closingTimeout"
 import { keepRunning } from "@coterie/membership/internal/keepRunning"
 import { OptionInvalid } from "@coterie/membership/internal/options"
-import { Effect, FiberHandle, Option } from "effect"
+import { Effect, FiberHandle, Layer, Option } from "effect"
 
-import type { JoinedKind, KindSupervisor } from "../node/KindSupervisor.ts"
+import { type JoinedKind, KindSupervisor, type ShardCount } from "../node/KindSupervisor.ts"
 import { nodeShards } from "../node/nodeShards.ts"
+import { ShardDirectory } from "../node/ShardDirectory.ts"
 import { timingOf } from "../node/timingOf.ts"
-import { type ClusterPlace, intervalOf, leaseOf } from "./bootstrap.ts"
-import { agreeOnCount, keepCount } from "./kindCount.ts"
-import { checkPeersCount, storePeersCount } from "./peersCount.ts"
+import { bootstrap, type BootstrapFailure, type ClusterPlace, intervalOf, leaseOf } from "./bootstrap.ts"
 import { followReadiness, serveProbes } from "./serveProbes.ts"
-import type { ShardCount } from "./shardCount.ts"
 import { standAside } from "./standAside.ts"
+import { countInFile, countInNote, countInRecord, type StoredCount } from "./storedCount.ts"
+
+/**
+ * Joins the cluster until the scope closes. Fails when a port or a file cannot be opened. `onlyKind` makes it a cluster
+ * for that one kind, whose number of shards is checked before this process meets the others.
+ */
+export const clusterLayer = (
+  options: ClusterPlace,
+  onlyKind?: ShardCount
+): Layer.Layer<
+  Election | Membership | PeerCalls | ShardDirectory | KindSupervisor,
+  BootstrapFailure | OptionInvalid
+> => {
+  const { stateFile } = options
+  const checked = onlyKind && stateFile !== undefined ? countInFile(stateFile, onlyKind).check : Effect.void
+  return Layer.merge(Layer.effect(KindSupervisor, superviseKinds(options, onlyKind)), serveOps(options)).pipe(
+    // Without it, no shard would get an owner while a process without kinds leads.
+    Layer.provideMerge(ShardDirectory.layer({ interval: intervalOf(options) })),
+    Layer.provideMerge(bootstrap(options, onlyKind)),
+    Layer.provide(Layer.effectDiscard(checked))
+  )
+}
 
 /** `ShardCluster` is a layer, so a wrong option is a defect. The code that it shares with `runShards` names that. */
 export const refuseOption = ({ detail, option }: OptionInvalid): Effect.Effect<never> =>
   Effect.die(new OptionInvalid({ of: "ShardCluster", option, detail }))
 
-/** Serves the probes until the scope closes. Fails with `OptionInvalid` when their port cannot be opened. */
-export const superviseKinds = Effect.fnUntraced(function* (options: ClusterPlace) {
-  const store = options.store === undefined ? undefined : Option.getOrUndefined(yield* Effect.serviceOption(LeaseStore))
+/** The code of this port is loaded only where it is wanted. */
+const serveOps = ({ name, ops }: ClusterPlace): Layer.Layer<never, never, ShardDirectory> =>
+  ops === undefined
+    ? Layer.empty
+    : Layer.unwrap(Effect.promise(async () => (await import("./serveShards.ts")).serveShards(name, ops)))
+
+const superviseKinds = Effect.fnUntraced(function* (options: ClusterPlace, onlyKind: ShardCount | undefined) {
+  const { name, stateFile } = options
+  const election = yield* Election
+  const store = yield* Effect.serviceOption(LeaseStore)
+  const storedCount = (kind: ShardCount): StoredCount => {
+    if (stateFile !== undefined) return countInFile(stateFile, kind)
+    if (onlyKind !== undefined) return countInNote(Option.getOrThrow(store), kind)
+    return countInRecord(Option.getOrThrow(store), { name, lease: leaseOf(options) }, kind)
+  }
   const aside = yield* makeAside
   const kinds = new Set<{ isReady: () => boolean; isLeaving: boolean }>()
   const interval = intervalOf(options)
@@ -46,16 +82,16 @@ export const superviseKinds = Effect.fnUntraced(function* (options: ClusterPlace
         )
     )
     yield* resumeIfStaying
-    if (store !== undefined) yield* agreeOnCount(store, options.name, count).pipe(Effect.catch(refuseOption))
-    const { stateFile } = options
-    if (stateFile !== undefined)
-      yield* checkPeersCount(stateFile, count).pipe(Effect.catchTag("OptionInvalid", refuseOption), Effect.orDie)
+    const { check, keep } = storedCount(count)
+    yield* check.pipe(Effect.catch(refuseOption))
     return {
       joined: Effect.fnUntraced(function* (joined: JoinedKind) {
         kind.isReady = yield* followReadiness(joined)
-        const inFile = stateFile === undefined ? Effect.void : storePeersCount(stateFile, count)
-        const keep = store === undefined ? inFile : keepCount(store, options.name, count, leaseOf(options))
-        yield* joined.accepted.pipe(Effect.andThen(keep), keepRunning("shards"), Effect.forkScoped)
+        yield* joined.accepted.pipe(
+          Effect.andThen(Effect.provideService(keep, Election, election)),
+          keepRunning("shards"),
+          Effect.forkScoped
+        )
       }),
       beforeLeaving: Effect.andThen(
         Effect.sync(() => (kind.isLeaving = true)),
