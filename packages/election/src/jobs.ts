@@ -6,23 +6,17 @@ import { setImmediate } from "node:timers/promises"
 
 import { OptionInvalid } from "@coterie/membership/internal/options"
 import { checkLogger, layerLogger } from "@coterie/membership/internal/programLogger"
-import { Context, Duration, Effect, Exit, Layer, Predicate, Scope } from "effect"
+import { Duration, Effect, Exit, Layer, Predicate, Scope } from "effect"
 
-import {
-  checkJobOptions,
-  checkJobsOptions,
-  leaseNameOf,
-  type OpenJobsOptions,
-  type RunOnceOptions
-} from "./jobs/jobOptions.ts"
-import { makeJobRunner, type RunResult } from "./jobs/jobRunner.ts"
+import { checkJobsOptions, type OpenJobsOptions, type RunOnceOptions } from "./jobs/jobOptions.ts"
+import type { RunResult } from "./jobs/jobRunner.ts"
 import { scheduler } from "./jobs/jobScheduler.ts"
-import { type JobStatus, readJobStatus } from "./jobs/jobStatus.ts"
+import type { JobStatus } from "./jobs/jobStatus.ts"
+import { makeJobs } from "./jobs/makeJobs.ts"
 import { checkSignal } from "./lead/checkSignal.ts"
 import { openStore } from "./lead/openStore.ts"
 import type { Leading } from "./lead/promiseWork.ts"
 import { untilProcessStops } from "./lead/untilProcessStops.ts"
-import type { LeaseStore } from "./stores/LeaseStore.ts"
 
 export { type OpenJobsOptions, type RunOnceOptions } from "./jobs/jobOptions.ts"
 export { type RunResult } from "./jobs/jobRunner.ts"
@@ -65,7 +59,7 @@ export const openJobs = async (options: OpenJobsOptions): Promise<Jobs> => {
   checkSignal("openJobs", options.signal)
   const scope = Scope.makeUnsafe()
   const close = Scope.close(scope, Exit.void)
-  const { run, runner, settings } = await Effect.runPromise(
+  const { jobs, run, settings } = await Effect.runPromise(
     Effect.onError(Scope.provide(open(options), scope), () => close),
     { scheduler }
   )
@@ -79,7 +73,7 @@ export const openJobs = async (options: OpenJobsOptions): Promise<Jobs> => {
   let stopped: Promise<void> | undefined
   const stop = (): Promise<void> => {
     signal.removeEventListener("abort", onAbort)
-    return (stopped ??= run(Effect.andThen(runner.stop, close)).then(letCallersRun).finally(ended))
+    return (stopped ??= run(Effect.andThen(jobs.stop, close)).then(letCallersRun).finally(ended))
   }
   const onAbort = () => void stop()
   if (signal.aborted) onAbort()
@@ -88,17 +82,11 @@ export const openJobs = async (options: OpenJobsOptions): Promise<Jobs> => {
   const runOnce = Effect.fnUntraced(function* (given: RunOnceOptions, job: (leading: Leading) => unknown) {
     if (!Predicate.isFunction(job))
       return yield* refusal("runOnce", "job", "the second argument must be the job, a function")
-    const { name, now = false, period, timeout } = yield* checkJobOptions(given)
-    return yield* runner.runOnce(
-      yield* leaseNameOf("runOnce", settings.name, name),
-      now ? Duration.zero : period,
-      (leading) => Effect.promise(async () => job(leading)),
-      timeout
-    )
+    return yield* jobs.runOnce(given, (leading) => Effect.promise(async () => job(leading)))
   })
   const status = Effect.fnUntraced(function* (name: string) {
     if (stopped !== undefined) return yield* refusal("status", "", "the jobs were stopped")
-    return yield* readJobStatus(yield* leaseNameOf("status", settings.name, name), Duration.seconds(10))
+    return yield* jobs.status(name)
   })
   return { runOnce: (given, job) => run(runOnce(given, job)), status: (name) => run(status(name)), stop }
 }
@@ -109,12 +97,11 @@ const lastWordsMillis = 50
 const open = Effect.fnUntraced(function* (options: OpenJobsOptions) {
   const base = yield* Layer.build(layerLogger(options.logger))
   return yield* Effect.gen(function* () {
-    const settings = yield* checkJobsOptions(options)
+    const settings = yield* checkJobsOptions("openJobs", options, ["signal", "logger"])
     const store = yield* Layer.build(yield* openStore(settings.store, settings.lease))
-    const runner = yield* Effect.provide(makeJobRunner(settings), store)
-    const context = Context.merge(base, store)
-    const run = <A, E>(effect: Effect.Effect<A, E, LeaseStore>) => Effect.runPromiseWith(context)(effect, { scheduler })
-    return { run, runner, settings }
+    const jobs = yield* Effect.provide(makeJobs(settings), store)
+    const run = <A, E>(effect: Effect.Effect<A, E>) => Effect.runPromiseWith(base)(effect, { scheduler })
+    return { jobs, run, settings }
   }).pipe(Effect.provide(base))
 })
 

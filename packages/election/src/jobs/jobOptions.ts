@@ -1,4 +1,4 @@
-/** The options of `openJobs` and of its `runOnce`. */
+/** The options of `ScheduledJobs` and `openJobs`, and of their `runOnce`. */
 import { hostname } from "node:os"
 import process from "node:process"
 
@@ -13,7 +13,7 @@ import {
   wrongOption
 } from "@coterie/membership/internal/options"
 import type { LoggerOption } from "@coterie/membership/internal/programLogger"
-import { Duration, Effect, Schema } from "effect"
+import { Duration, Effect, Schema, Struct } from "effect"
 
 import { placeOptions, placeProblem } from "../lead/meetingPlace.ts"
 import { isKubernetes, kubernetesLease } from "../lead/openStore.ts"
@@ -50,15 +50,28 @@ export type OpenJobsOptions = OptionsInput<typeof Options> &
     readonly signal?: AbortSignal | undefined
   }
 
-/** The options with every default filled in. An invalid option is a defect (`OptionInvalid`). */
-export const checkJobsOptions = Effect.fnUntraced(function* (input: OpenJobsOptions) {
-  const options = yield* checkOptions("openJobs", Options, input, ["signal", "logger"])
-  const {
-    lease = isKubernetes(options.store) ? kubernetesLease : Duration.seconds(10),
-    self = `${hostname()}-${process.pid}`
-  } = options
-  return { ...options, lease, self }
+/** Options of `ScheduledJobs.layer`. An option that is `undefined` counts as unset. */
+export type ScheduledJobsOptions = OptionsInput<typeof Options>
+
+const withDefaults = <A extends Omit<typeof Options.Type, "store">>(options: A, lease = Duration.seconds(10)) => ({
+  ...options,
+  lease: options.lease ?? lease,
+  self: options.self ?? `${hostname()}-${process.pid}`
 })
+
+/** The options with every default filled in. An invalid option is a defect (`OptionInvalid`). */
+export const checkJobsOptions = (of: string, input: ScheduledJobsOptions, others?: ReadonlyArray<string>) =>
+  Effect.map(checkOptions(of, Options, input, others), (options) =>
+    withDefaults(options, isKubernetes(options.store) ? kubernetesLease : undefined)
+  )
+
+const Settings = Schema.Struct(Struct.omit(Options.fields, ["store"])).check(
+  Schema.makeFilter((options) => timeProblem(options))
+)
+
+/** The same without a store. */
+export const checkJobsSettings = (input: Omit<ScheduledJobsOptions, "store">) =>
+  Effect.map(checkOptions("ScheduledJobs", Settings, input), (options) => withDefaults(options))
 
 const periodRange = { minimum: Duration.millis(100), maximum: Duration.days(366) }
 
@@ -98,5 +111,5 @@ export const leaseNameOf = Effect.fnUntraced(function* (of: string, application:
 })
 
 /** The job's options. An invalid option is a defect (`OptionInvalid`). */
-export const checkJobOptions = (input: RunOnceOptions): Effect.Effect<typeof JobOptions.Type> =>
-  checkOptions("runOnce", JobOptions, input)
+export const checkJobOptions = (input: RunOnceOptions, of = "runOnce"): Effect.Effect<typeof JobOptions.Type> =>
+  checkOptions(of, JobOptions, input)

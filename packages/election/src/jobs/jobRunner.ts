@@ -18,15 +18,17 @@ import { makeTickLease, type TickLease } from "./tickLease.ts"
 /** Where a tick ran: in this call, or in another call or process. `skipped` always comes with a warning. */
 export type RunResult = "here" | "elsewhere" | "skipped"
 
-/** The checked options of `openJobs`. */
-interface RunnerSettings {
+/** The checked options of an application's jobs. */
+export interface RunnerSettings {
   readonly self: string
   readonly lease: Duration.Duration
   readonly handOver: Duration.Duration
+  /** Lets several runners poll the store together. */
+  readonly nextPoll?: NextPoll
 }
 
-/** A job. Only its `signal` can end it, because it stands for a promise. */
-type Job = (leading: Leading) => Effect.Effect<unknown>
+/** A job. Only its `signal` can end it, because it may stand for a promise. */
+export type Job = (leading: Leading) => Effect.Effect<unknown, unknown, LeaderLease>
 
 /** A call of `runOnce` that has not returned. */
 interface Call {
@@ -37,7 +39,7 @@ interface Call {
   readonly controller: AbortController
   readonly returned: Deferred.Deferred<void>
   /** The job, once it has started. */
-  run?: "running" | Exit.Exit<unknown>
+  run?: "running" | Exit.Exit<unknown, unknown>
   /** Set once the job has outlasted its timeout. */
   timedOut?: Error
 }
@@ -70,17 +72,20 @@ export const makeJobRunner = Effect.fnUntraced(function* (settings: RunnerSettin
   const store = yield* LeaseStore
   const stopping = yield* Deferred.make<void>()
   const stopped = yield* Deferred.make<void>()
-  const runner: Runner = { ...settings, stopping, stopped, calls: new Set(), nextPoll: makeSharedPolls() }
+  const runner: Runner = { nextPoll: makeSharedPolls(), ...settings, stopping, stopped, calls: new Set() }
   const { calls, handOver } = runner
 
-  /** `name` is that of the job's lease, and a `period` of zero asks for a manual run. Dies as the job does. */
+  /** `name` is that of the job's lease, and a `period` of zero asks for a manual run. Fails as the job does. */
   const runOnce = Effect.fnUntraced(function* (
     name: string,
     period: Duration.Duration,
     job: Job,
-    timeout?: Duration.Duration
+    { atMillis, timeout }: { readonly atMillis?: number | undefined; readonly timeout?: Duration.Duration | undefined }
   ) {
-    const tick = signed(yield* makeTick(name, period), settings.self)
+    const tick = signed(
+      { ...(yield* makeTick(name, period)), ...(atMillis !== undefined && { atMillis }) },
+      settings.self
+    )
     if (Deferred.isDoneUnsafe(stopped)) return yield* report(tick, leftToOthers)
     const lease = makeTickLease(name, settings.lease)
     const call: Call = {
@@ -120,7 +125,7 @@ export const makeJobRunner = Effect.fnUntraced(function* (settings: RunnerSettin
 const untilReturned = (calls: ReadonlySet<Call>): Effect.Effect<unknown> =>
   Effect.forEach([...calls], ({ returned }) => Deferred.await(returned))
 
-const answer = ({ run, tick }: Call, notRun: NotRun | undefined): Effect.Effect<RunResult> => {
+const answer = ({ run, tick }: Call, notRun: NotRun | undefined): Effect.Effect<RunResult, unknown> => {
   if (run === undefined) return report(tick, notRun ?? leftToOthers)
   if (run !== "running") return Effect.as(run, "here")
   return Effect.as(Effect.logWarning(ignoresSignal, fieldsOf(tick)), "here")

@@ -45,7 +45,7 @@ const makeWorld = Effect.fnUntraced(function* (warnings: Array<string>) {
           period,
           (leading) =>
             Effect.flatMap(Clock.currentTimeMillis, (atMillis) => (runs.push({ self, name, atMillis }), job(leading))),
-          timeout
+          { timeout }
         )
         .pipe(Effect.forkDetach({ startImmediately: true }))
     return Object.assign(link, { tick, stop: Effect.forkDetach(runner.stop, { startImmediately: true }) })

@@ -1,0 +1,26 @@
+/** The jobs of one application in one process, for `ScheduledJobs` and for `openJobs`. */
+import { Duration, Effect } from "effect"
+
+import { LeaseStore } from "../stores/LeaseStore.ts"
+import { checkJobOptions, leaseNameOf, type RunOnceOptions } from "./jobOptions.ts"
+import { type Job, makeJobRunner, type RunnerSettings } from "./jobRunner.ts"
+import { readJobStatus } from "./jobStatus.ts"
+
+/** `atMillis` is the time of day at which the tick was due, if that is not now. */
+export const makeJobs = Effect.fnUntraced(function* (settings: RunnerSettings & { readonly name: string }) {
+  const store = yield* LeaseStore
+  const runner = yield* makeJobRunner(settings)
+  return {
+    runOnce: Effect.fnUntraced(function* (given: RunOnceOptions, job: Job, atMillis?: number) {
+      const { name, now = false, period, timeout } = yield* checkJobOptions(given)
+      const leaseName = yield* leaseNameOf("runOnce", settings.name, name)
+      return yield* runner.runOnce(leaseName, now ? Duration.zero : period, job, { timeout, atMillis })
+    }),
+    status: (name: string) =>
+      leaseNameOf("status", settings.name, name).pipe(
+        Effect.flatMap((leaseName) => readJobStatus(leaseName, Duration.seconds(10))),
+        Effect.provideService(LeaseStore, store)
+      ),
+    stop: runner.stop
+  }
+})
