@@ -2,7 +2,13 @@ export default {
   ignoreExportsUsedInFile: { interface: true, type: true },
   workspaces: {
     ".": {
-      entry: ["*.config.ts", "examples/*.ts", "examples/kv/{node,agent,kv.test}.ts", "examples/bank/{main,agent}.ts"],
+      entry: [
+        "*.config.ts",
+        "examples/*.ts",
+        "examples/kv/{node,agent,kv.test}.ts",
+        "examples/bank/{main,agent}.ts",
+        "examples/auction/main.ts"
+      ],
       project: ["*.ts", "examples/*.ts", "examples/{kv,bank}/*.ts"],
       ignoreDependencies: ["@effect/language-service", "@effect/platform-node", "etcd3", "socket.io"],
       ignoreBinaries: ["etcd", "openssl"]

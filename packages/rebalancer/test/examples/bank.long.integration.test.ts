@@ -1,50 +1,25 @@
 /** The guide's bank in real processes, on a real PostgreSQL. */
-import { execFile, spawn } from "node:child_process"
+import { execFile } from "node:child_process"
 import { randomBytes } from "node:crypto"
 import { once } from "node:events"
 import { writeFileSync } from "node:fs"
 import { createServer } from "node:http"
 import { join } from "node:path"
 import { json } from "node:stream/consumers"
-import { fileURLToPath } from "node:url"
 import { promisify } from "node:util"
 
 import { freePorts, requireEngine, startPostgres } from "@coterie/tools-engines"
 import { assert, describe, expect, it } from "@effect/vitest"
-import { Effect, Exit, Layer, Scope } from "effect"
+import { Effect, Exit, Layer } from "effect"
 import { onTestFinished } from "vitest"
 
 import { Ledger } from "../../../../examples/bank/Ledger.ts"
 import { memoryLedger } from "../../../../examples/bank/memoryLedger.ts"
 import { postgresLedger } from "../../../../examples/bank/postgresLedger.ts"
+import { argsOf, ask, isReady, start, startDatabase } from "../support/exampleProcesses.ts"
 
 const { available } = requireEngine("postgres", "the bank")
 const patiently = { timeout: 90_000 }
-
-const argsOf = (file: string) => [
-  "--conditions=@coterie/source",
-  fileURLToPath(new URL(`../../../../examples/bank/${file}`, import.meta.url))
-]
-
-const start = (args: ReadonlyArray<string>, variables: object, cwd?: string) => {
-  const child = spawn(process.execPath, args, { cwd, env: { ...process.env, ...variables }, stdio: "ignore" })
-  const exited = once(child, "exit")
-  const end = async (signal: NodeJS.Signals) => void (child.kill(signal), await exited)
-  onTestFinished(() => end("SIGKILL"))
-  return { end }
-}
-
-const ask = (port: number, path: string, body?: object) =>
-  fetch(`http://127.0.0.1:${port}/${path}`, body && { method: "PUT", body: JSON.stringify(body) }).then(
-    async (response) => (await response.text()).trim(),
-    () => "unreachable"
-  )
-
-const isReady = (port: number) =>
-  fetch(`http://127.0.0.1:${port}/health/ready`).then(
-    ({ ok }) => ok,
-    () => false
-  )
 
 /** Collects spans as an OTLP receiver does. */
 const receiveSpans = async () => {
@@ -57,12 +32,6 @@ const receiveSpans = async () => {
   await once(server.listen(0, "127.0.0.1"), "listening")
   onTestFinished(() => void server.close())
   return { spans, url: `http://127.0.0.1:${server.address().port}` }
-}
-
-const startDatabase = () => {
-  const scope = Scope.makeUnsafe()
-  onTestFinished(() => Effect.runPromise(Scope.close(scope, Exit.void)))
-  return Effect.runPromise(Scope.provide(startPostgres(), scope))
 }
 
 describe.skipIf(!available)("the bank", () => {
@@ -102,7 +71,7 @@ describe.skipIf(!available)("the bank", () => {
       const receiver = await receiveSpans()
       const ports = await freePorts(6)
       const startAt = (index: number) =>
-        start(argsOf("main.ts"), {
+        start(argsOf("bank/main.ts"), {
           DATABASE_URL: url,
           PORT: ports[index],
           PROBES: ports[index + 3],
@@ -180,11 +149,11 @@ describe.skipIf(!available)("the bank", () => {
         COTERIE_API__OPS: `127.0.0.1:${[opsA, opsB][index]}`,
         COTERIE_BANK__PORT: [a, b][index]
       }
-      start([...argsOf("agent.ts"), "agent", "-c", "bank.yaml"], variables, directory)
+      start([...argsOf("bank/agent.ts"), "agent", "-c", "bank.yaml"], variables, directory)
     }
     await expect.poll(() => ask(a, "deposits/d", { account: "ann", amount: 9 }), patiently).toBe('"done"')
     const drain = ["drain", "b", "--wait", "--endpoint", `http://127.0.0.1:${opsA}`]
-    await promisify(execFile)(process.execPath, [...argsOf("agent.ts"), ...drain])
+    await promisify(execFile)(process.execPath, [...argsOf("bank/agent.ts"), ...drain])
     expect(await ask(b, "transfers/t", { from: "ann", to: "bob", amount: 4 })).toBe('"done"')
     expect(await ask(b, "transfers/u", { from: "ann", to: "bob", amount: 6 })).toBe("Insufficient")
     expect(await ask(a, "accounts/bob")).toBe("4")
