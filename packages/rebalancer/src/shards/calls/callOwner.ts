@@ -301,7 +301,8 @@ const tooManyBytes: Unsent = { code: "overloaded", detail: "this process has 256
 
 const ownKey: Unsent = {
   code: "ownKey",
-  detail: "the handler of this key made the call, and calls of a key run one at a time"
+  detail:
+    "the handler of this key made the call, and calls of a key run one at a time; for later work, use an alarm, or FiberSet.makeRuntime in the entity's build"
 }
 
 const refusalOf = (calls: Calls, recipient: Recipient): Unsent | undefined => {

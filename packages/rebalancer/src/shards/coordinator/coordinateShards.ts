@@ -86,6 +86,8 @@ export const coordinateShards = Effect.fnUntraced(function* (
         return Deferred.succeed(outranked, effect.term)
       case "Probation":
         return Effect.logWarning(probationWarning, { name: effect.space, node: effect.node, shard: effect.shard })
+      case "HeldBack":
+        return Effect.logError(heldBackError, { name: effect.space, shard: effect.shard, pauseMillis: effect.millis })
       case "Dropped":
         return countDropped(effect.reason)
     }
@@ -136,6 +138,9 @@ export const coordinateShards = Effect.fnUntraced(function* (
 
 const probationWarning =
   "a shard that ran well before fails at its new owner, so it goes back. That process gets shards only on trial until one runs there; its log has the error"
+
+const heldBackError =
+  "the owners of a shard die soon after they get it, so it gets none for a while; its run or one of its keys may be the cause"
 
 const drawId = Effect.zipWith(Clock.currentTimeMillis, Random.next, runName)
 

@@ -19,7 +19,7 @@ const failingShards = rule({
   remedy: ({ subject }) => `coterie shards ${subject} lists their errors`,
   page: {
     meaning: "Calls to these shards fail.",
-    seen: "Their owners report that `run` keeps failing, or hangs before it answers calls.",
+    seen: "Their owners report that `run` keeps failing, or hangs before it answers calls. Or the coordinator holds them back, because their owners die.",
     remedy: "Fix the error that the finding quotes. `coterie shards NAME` has the error of each shard."
   }
 })

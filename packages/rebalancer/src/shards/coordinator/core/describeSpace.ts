@@ -4,6 +4,7 @@
  */
 import type { FailingShard } from "../../core/messages.ts"
 import type { CoordinatorState } from "./coordinatorState.ts"
+import { deathsMax, whyHeldBack } from "./holdBack.ts"
 import { conditionOf, type HostCondition } from "./hostCondition.ts"
 import { usageOf } from "./shardSetUsage.ts"
 import { ownerOfShard, type PlacementCause, type Space, type SpaceHost } from "./space.ts"
@@ -68,12 +69,18 @@ export const describeSpace = (state: CoordinatorState, name: string, nowMillis: 
   const hosts = [...space.hosts.values()]
   const collectingMs = Math.ceil(state.unreportedAreFreeAtMillis - nowMillis)
   const isCollecting = collectingMs > 0 && (space.tokens.includes(0) || space.copies?.isInformed === false)
+  const heldBack = [...space.heldBack].map((shard) => ({
+    shard,
+    owner: space.formers[shard] ?? "",
+    failures: deathsMax,
+    lastError: whyHeldBack(space, shard, nowMillis) ?? ""
+  }))
   return {
     name,
     shards: space.settings.shards,
     unowned: space.unowned,
     moving: space.moving.size,
-    isSettled: isAtRest(space) && !awaitsCopies(space, nowMillis),
+    isSettled: space.unowned === 0 && isAtRest(space) && !awaitsCopies(space, nowMillis),
     ...(isCollecting ? { collectingMs } : {}),
     dimensions,
     hosts: hosts.map((host) => ({
@@ -84,13 +91,17 @@ export const describeSpace = (state: CoordinatorState, name: string, nowMillis: 
       shards: host.held,
       loads: ofHost(host)
     })),
-    failingCount: hosts.reduce((sum, { held, report }) => sum + Math.min(held, report?.failingCount ?? 0), 0),
+    failingCount: hosts.reduce(
+      (sum, { held, report }) => sum + Math.min(held, report?.failingCount ?? 0),
+      heldBack.length
+    ),
     failing: hosts
       .flatMap(({ node, report, slot }) =>
         (report?.failing ?? [])
           .filter(({ shard }) => space.owners[shard] === slot)
           .map(({ failures, lastError, shard }) => ({ shard, owner: node, failures, lastError }))
       )
+      .concat(heldBack)
       .toSorted((one, other) => one.shard - other.shard)
   }
 }

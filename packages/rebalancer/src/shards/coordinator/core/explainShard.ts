@@ -4,6 +4,7 @@ import type { CoordinatorState } from "./coordinatorState.ts"
 import { type ShardStanding, shardsAt } from "./describeSpace.ts"
 import { foundInPlace } from "./foundInPlace.ts"
 import { isFree } from "./freeShards.ts"
+import { whyHeldBack } from "./holdBack.ts"
 import { conditionOf } from "./hostCondition.ts"
 import { hotShardsOf, usageOf } from "./shardSetUsage.ts"
 import { ownerOfShard, type PlacementCause, type Space, type SpaceHost } from "./space.ts"
@@ -101,6 +102,8 @@ const whyItIsHot = (space: Space, owner: SpaceHost, shard: number): ReadonlyArra
 const percent = (part: number): string => `${Math.floor(part * 100 + 1e-6)} %`
 
 const whyUnowned = (state: CoordinatorState, space: Space, shard: number, nowMillis: number): string => {
+  const heldBack = whyHeldBack(space, shard, nowMillis)
+  if (heldBack !== undefined) return heldBack
   if (!isFree(state, space, shard, nowMillis)) {
     const left = state.unreportedAreFreeAtMillis - nowMillis
     return `the coordinator is new; ${seconds(left)} from now every earlier lease will have expired, and it gets an owner`

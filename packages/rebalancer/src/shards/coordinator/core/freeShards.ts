@@ -22,12 +22,15 @@ import type { Renewal } from "../../core/messages.ts"
 import { eachToken } from "../../core/tokenList.ts"
 import { want } from "./askToRenew.ts"
 import type { CoordinatorState, CoordinatorTurn } from "./coordinatorState.ts"
+import { noteDeath } from "./holdBack.ts"
 import { restartListing } from "./hostListing.ts"
-import { clearTarget, removeOwner, type Space, type SpaceHost } from "./space.ts"
+import { clearTarget, removeOwner, shardsOf, type Space, type SpaceHost } from "./space.ts"
 
 /** Whether the shard may get a new owner. A token of 0 means that this coordinator has never known an owner of it. */
 export const isFree = (state: CoordinatorState, space: Space, shard: number, nowMillis: number): boolean =>
-  space.owners[shard] === -1 && (space.tokens[shard] !== 0 || nowMillis >= earlierLeasesEndAt(state, space))
+  space.owners[shard] === -1 &&
+  !space.heldBack.has(shard) &&
+  (space.tokens[shard] !== 0 || nowMillis >= earlierLeasesEndAt(state, space))
 
 const earlierLeasesEndAt = (state: CoordinatorState, { hasResumed }: Space): number =>
   Math.min(state.unreportedAreFreeAtMillis, (hasResumed === true ? state.outageEndsAtMillis : undefined) ?? Infinity)
@@ -49,14 +52,16 @@ export const takeLetGo = (turn: CoordinatorTurn, space: Space, host: SpaceHost, 
 }
 
 /** Frees the shards of hosts whose leases have expired, and forgets hosts that have also stopped renewing. */
-export const expireHosts = ({ nowMillis, state }: CoordinatorTurn, space: Space): void => {
+export const expireHosts = (turn: CoordinatorTurn, space: Space): void => {
+  const { nowMillis, state } = turn
   for (const host of space.hosts.values()) {
     // An earlier coordinator may have given the host a longer lease.
     if (nowMillis <= host.listedAtMillis + state.timing.waitMillis || nowMillis < earlierLeasesEndAt(state, space))
       continue
     if (host.held > 0) {
-      for (let shard = 0; shard < space.owners.length; shard++)
-        if (space.owners[shard] === host.slot) removeOwner(space, shard, { cause: "dead", nowMillis })
+      const shards = shardsOf(space, host)
+      noteDeath(turn, space, host, shards)
+      for (const shard of shards) removeOwner(space, shard, { cause: "dead", nowMillis })
       restartListing(host.listing, [])
     }
     if (nowMillis > host.seenAtMillis + state.timing.waitMillis) {

@@ -72,7 +72,7 @@ export const takePlan = (turn: CoordinatorTurn, space: Space, plan: Plan | Expla
   space.queue = []
   for (const move of redirectMoves(turn, space, plan.moves)) {
     const host = space.plannedHosts.get(move.to)
-    if (host === undefined || space.slots[host.slot] !== host) continue
+    if (host === undefined || space.slots[host.slot] !== host || space.heldBack.has(move.shard)) continue
     if (space.owners[move.shard] !== -1 && space.stopping[move.shard] === 0) {
       // The shard would go to another host, and the next plan would move it again. That only serves an owner that must get rid of it.
       if (host.ending.has(move.shard) && move.cause !== "draining") host.holdsUpMove = true

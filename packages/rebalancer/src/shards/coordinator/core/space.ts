@@ -72,6 +72,15 @@ export interface Learner {
   sinceMillis: number
 }
 
+/** Shards among which one makes its owners die. Changed in place. */
+export interface Suspicion {
+  running: ReadonlyArray<number>
+  held: ReadonlyArray<number>
+  /** Once a single shard is left: how many pauses it has had, and when the current one ends. */
+  pauses: number
+  untilMillis: number
+}
+
 /** The copies of one space. Changed in place. */
 export interface SpaceCopies {
   /**
@@ -136,6 +145,11 @@ export interface Space {
   /** Shards whose work fails at their latest owner, and those whose work failed at the owner before that. */
   readonly failing: Set<number>
   readonly failedBefore: Set<number>
+  /** By shard: how many owners in a row have died soon after they got it. */
+  readonly deaths: Uint8Array
+  readonly suspicions: Set<Suspicion>
+  /** The shards that the suspicions hold back. They have no owner, and nothing waits for them. */
+  readonly heldBack: Set<number>
   /** During a rollout: hosts that started from `newSinceMillis` on are its new ones. */
   rollout?: { readonly newSinceMillis: number; readonly untilMillis: number } | undefined
   readonly log: ChangeLog
@@ -192,6 +206,9 @@ export const openSpace = (settings: SpaceSettings, nowMillis: number): Space => 
   formers: Array.from({ length: settings.shards }, () => undefined),
   failing: new Set(),
   failedBefore: new Set(),
+  deaths: new Uint8Array(settings.shards),
+  suspicions: new Set(),
+  heldBack: new Set(),
   log: emptyLog(settings.shards),
   unowned: settings.shards,
   loads: emptyLoads(settings.shards),
@@ -263,6 +280,7 @@ export const setOwner = (
   space.sinceMillis[shard] = nowMillis
   space.isEstablished = true
   space.moving.delete(shard)
+  space.heldBack.delete(shard)
   if (space.failing.delete(shard)) space.failedBefore.add(shard)
   else space.failedBefore.delete(shard)
   host.held++

@@ -77,9 +77,9 @@ export const noteRest = (space: Space, plan: Plan | ExplainedPlan): void => {
 const isMoving = ({ copies, moving, queue, targeted }: Space): boolean =>
   queue.length + moving.size + targeted + (copies?.learners.size ?? 0) > 0
 
-/** Whether every shard has an owner, none is on the move, and no plan is due. */
+/** Whether every shard has an owner or is held back, none is on the move, and no plan is due. */
 export const isAtRest = (space: Space): boolean =>
-  space.unowned === 0 &&
+  space.unowned === space.heldBack.size &&
   !isMoving(space) &&
   !space.isPlanDue &&
   !space.isPlanning &&
