@@ -26,7 +26,7 @@ const concepts = {
   },
   election: {
     "Leading without Effect": /^lead[./]|^leadership\/leaderHandle|^platform\/programLogger/,
-    "Scheduled jobs": /^jobs/,
+    "Scheduled jobs": /^(jobs|ScheduledJobs)/,
     Elections: /^Election|^(core|leadership)\//,
     Strategies: /^strategies\//,
     "Lease stores": /^stores\/|^lead\/openStore/,
