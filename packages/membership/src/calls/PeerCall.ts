@@ -31,6 +31,8 @@ export interface PeerCallOptions<Request, Reply, Failure> extends PeerCallLimits
 /** Describes one kind of call, for both the caller and the member that responds. */
 export interface PeerCall<Request = void, Reply = void, Failure = never> {
   readonly name: string
+  /** How long a call waits for its reply, unless its limits say otherwise. */
+  readonly timeout: Question["timeout"]
   /**
    * Calls a peer once. Fails with the handler's error, or with `CallFailed`. Its kind is `bad_message` if the request
    * does not fit its schema, and `unreadable` if the reply does not.
@@ -70,14 +72,16 @@ function make({
 }: PeerCallOptions<unknown, unknown, unknown>): PeerCall<unknown, unknown, unknown> {
   const requests = jsonCodec(request)
   const outcomes = outcomeCodec(reply, error)
+  const { timeout = "1 second" } = declared
   return {
     name,
+    timeout,
     call: (calls, peer, value, limits) => {
       const failAs = (kind: string) =>
         Effect.mapError(({ message }: Schema.SchemaError) => new CallFailed({ peer, name, kind, detail: message }))
       return requests.encode(value).pipe(
         failAs("bad_message"),
-        Effect.flatMap((payload) => calls.call(peer, { timeout: "1 second", ...declared, ...limits, name, payload })),
+        Effect.flatMap((payload) => calls.call(peer, { ...declared, timeout, ...limits, name, payload })),
         Effect.flatMap((payload) => outcomes.decode(payload).pipe(failAs("unreadable"))),
         Effect.flatMap(Effect.fromResult)
       )
