@@ -45,7 +45,7 @@ it.effect("a leader whose disk hangs is suspended once, and its port is closed u
 it.effect("no replica is suspended while it follows, still commits, or has no sound majority beside it", () =>
   Effect.gen(function* () {
     const { follower, leader, state } = yield* platform
-    const staysRunning = Effect.fnUntraced(function* (why, faults, eachStep = () => {}) {
+    const staysRunning = Effect.fnUntraced(function* (why: string, faults: object, eachStep = () => {}) {
       state.faults = faults
       yield* Effect.repeat(Effect.delay(Effect.sync(eachStep), "500 millis"), { times: 20 })
       assert.isEmpty(state.suspended, why)

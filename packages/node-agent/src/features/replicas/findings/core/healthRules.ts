@@ -1,6 +1,7 @@
 import { fewOf, type Rule, rule } from "@coterie/election/rules"
 
 import { isWithdrawn } from "../../model/core/lifecycle/ReplicaState.ts"
+import { powerCutRemedy } from "../../model/core/powerCutRemedy.ts"
 import { nextRebuild } from "../../operations/core/nextRebuild.ts"
 import type { Round } from "../../scheduler/core/Round.ts"
 import type { CoordinatedGroup } from "../../state/core/groupStatus.ts"
@@ -45,9 +46,6 @@ const unstable = rule({
     remedy: "Read the replica's log. After SIGKILL, look for a lack of memory in the kernel's log."
   }
 })
-
-export const powerCutRemedy = (profile: string): string =>
-  `upgrade rqlite to 9.3.20 or later; before 9.2, ext4 or XFS with chattr is enough; to accept the risk, set replicas.profiles.${profile}.acceptPowerCutLoss: true`
 
 const powerCutRisk = rule({
   code: "replicas.powerCutRisk",
