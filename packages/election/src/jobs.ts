@@ -59,11 +59,12 @@ export const openJobs = async (options: OpenJobsOptions): Promise<Jobs> => {
   checkSignal("openJobs", options.signal)
   const scope = Scope.makeUnsafe()
   const close = Scope.close(scope, Exit.void)
-  const { jobs, run, settings } = await Effect.runPromise(
+  const { base, jobs, settings } = await Effect.runPromise(
     Effect.onError(Scope.provide(open(options), scope), () => close),
     { scheduler }
   )
 
+  const run = <A, E>(effect: Effect.Effect<A, E>) => Effect.runPromiseWith(base)(effect, { scheduler })
   const { ended, signal } =
     options.signal === undefined
       ? untilProcessStops(2 * Duration.toMillis(settings.handOver) + lastWordsMillis)
@@ -100,8 +101,7 @@ const open = Effect.fnUntraced(function* (options: OpenJobsOptions) {
     const settings = yield* checkJobsOptions("openJobs", options, ["signal", "logger"])
     const store = yield* Layer.build(yield* openStore(settings.store, settings.lease))
     const jobs = yield* Effect.provide(makeJobs(settings), store)
-    const run = <A, E>(effect: Effect.Effect<A, E>) => Effect.runPromiseWith(base)(effect, { scheduler })
-    return { jobs, run, settings }
+    return { base, jobs, settings }
   }).pipe(Effect.provide(base))
 })
 

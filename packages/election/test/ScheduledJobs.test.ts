@@ -136,7 +136,7 @@ describe("a scheduled job", () => {
       )
       assert.match(
         Cause.pretty((yield* Effect.exit(Layer.build(layer))).cause),
-        new RegExp(`OptionInvalid.*${message}`)
+        new RegExp(`OptionInvalid.*${message as string}`)
       )
     }).pipe(shared)
   )

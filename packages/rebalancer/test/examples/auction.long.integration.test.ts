@@ -21,7 +21,8 @@ describe.skipIf(!available)("the auction house", () => {
   it.live("has a fence that lets the next owner in while writes overlap, and then refuses them", () =>
     Effect.gen(function* () {
       const sql = yield* SqlClient.SqlClient
-      const [old, next] = [2 ** 52, 2 ** 52 + 1]
+      const old = 2 ** 52
+      const next = old + 1
       yield* sql`CREATE TABLE writes(number serial, token bigint)`
       const write = (token) =>
         fenced(sql`INSERT INTO writes(token) SELECT ${token} FROM pg_sleep(0.05 + random() / 10)`).pipe(as(token))

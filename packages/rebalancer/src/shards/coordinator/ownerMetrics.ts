@@ -37,7 +37,7 @@ const reporter = (
   const reported = new Map<string, number>()
   return (spaces: ReadonlyMap<string, Space> | undefined): void => {
     for (const [name, space] of spaces ?? []) {
-      const figure = space.isRemoved === true ? undefined : figureOf(space)
+      const figure = space.isRemoved ? undefined : figureOf(space)
       if (figure === undefined || reported.get(name) === figure) continue
       reported.set(name, figure)
       Metric.withAttributes(gauge, { space: name }).updateUnsafe(figure, context)

@@ -28,7 +28,7 @@ const start = Effect.fnUntraced(function* ({ alarm, alarmAt = (at) => at, load, 
       return Timers.of({
         Set: (wanted) =>
           Effect.sync(() => {
-            stored.set(key, wanted.at && wanted.at + world.zero)
+            stored.set(key, wanted.at === undefined ? undefined : wanted.at + world.zero)
             if (wanted.dies === true) throw new Error("the connection was lost")
             at = stored.get(key)
           }),
@@ -177,7 +177,7 @@ describe("an alarm is tried again after a growing pause, and the log names its k
       yield* ask(timer().Hold({ millis: 0 }))
       yield* until(10_000)
       assert.deepStrictEqual(timesOf(rings), [1000, 2000, 4000, 8000])
-      assert.match(lines.join("\n"), new RegExp(`alarm failed.*"ann".*${cause}`))
+      assert.match(lines.join("\n"), new RegExp(`alarm failed.*"ann".*${String(cause)}`))
     })
   )
 
@@ -202,6 +202,8 @@ describe("an alarm is tried again after a growing pause, and the log names its k
   )
 })
 
+const withWrongRow = (rows) => Effect.succeed([{ key: 7, at: 0 }, ...rows])
+
 describe("a load", () => {
   it.effect.each([
     ["fails", Effect.fail("no connection")],
@@ -222,8 +224,7 @@ describe("a load", () => {
 
   it.effect("with an invalid row still rings the others", () =>
     Effect.gen(function* () {
-      const load = (rows) => Effect.succeed([{ key: 7, at: 0 }, ...rows])
-      const { lines, rings, until } = yield* start({ stored: new Map([["bob", 0]]), load })
+      const { lines, rings, until } = yield* start({ stored: new Map([["bob", 0]]), load: withWrongRow })
       yield* until(1000)
       assert.lengthOf(rings, 1)
       assert.include(lines.join("\n"), "each key must be a string, but one is 7")
@@ -232,7 +233,6 @@ describe("a load", () => {
 })
 
 describe("the option alarms", () => {
-  const alarms = () => Effect.succeed([])
   const members = { alarm: () => Effect.succeed("rung"), alarmAt: () => undefined }
   const call = (Kind, method, options, lines = []) => {
     const run = () => Kind.entities(() => Effect.succeed({ ...members, Get: () => Effect.void }), options)
@@ -256,7 +256,7 @@ describe("the option alarms", () => {
     Effect.gen(function* () {
       const lines = []
       assert.strictEqual(yield* call(Clocks, "alarm"), "rung")
-      yield* Effect.flip(call(Clocks, "alarm", { alarms }, lines))
+      yield* Effect.flip(call(Clocks, "alarm", { alarms: () => Effect.succeed([]) }, lines))
       assert.match(lines.join("\n"), /OptionInvalid.*method called alarm/)
     })
   )

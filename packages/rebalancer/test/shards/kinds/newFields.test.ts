@@ -180,7 +180,7 @@ describe("a kind that a deploy removes", () => {
       const layers = {
         a: Rooms.layer(),
         b: Polls.layer({ run: () => Effect.void }),
-        c: (hasCaller ? Polls : Rooms).layer()
+        c: (hasCaller === true ? Polls : Rooms).layer()
       }
       const cluster = yield* TestCluster.make({ voters: ["a"], layer: (node) => layers[node] })
       yield* cluster.run(

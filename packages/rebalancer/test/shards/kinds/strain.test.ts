@@ -58,6 +58,10 @@ const offer = Effect.fnUntraced(function* (load, count) {
   return { ran, outcomes, share: (wanted) => outcomes.filter((one) => one === wanted).length / count }
 }, Random.withSeed(152))
 
+const later = (call) => Effect.delay(Effect.timed(outcomeOf(call)), 4500)
+
+const workAt = (id, millis, delay) => Effect.delay(lot().Work({ id, millis }), delay)
+
 describe("a key", () => {
   it.effect("at three times its capacity answers the calls that it runs, and refuses the others", () =>
     Effect.gen(function* () {
@@ -76,7 +80,6 @@ describe("a key", () => {
   it.effect("refuses a hopeless call at once, but neither a quick method nor a patient call", () =>
     Effect.gen(function* () {
       const { ask } = yield* start()
-      const later = (call) => Effect.delay(Effect.timed(outcomeOf(call)), 4500)
       const [hopeless, quick] = yield* ask(
         all([
           later(lot("vase", "2 seconds").Work({ millis: 1000 })),
@@ -105,8 +108,7 @@ describe("a key", () => {
   it.effect("keeps the order of calls that wait for more than a minute", () =>
     Effect.gen(function* () {
       const { ask, ran } = yield* start()
-      const work = (id, millis, delay) => Effect.delay(lot().Work({ id, millis }), delay)
-      yield* ask(all([work(1, 70_000, 0), work(2, 0, 1000), work(3, 0, 31_000)]))
+      yield* ask(all([workAt(1, 70_000, 0), workAt(2, 0, 1000), workAt(3, 0, 31_000)]))
       assert.deepStrictEqual(ran, [1, 2, 3])
     })
   )
@@ -164,9 +166,12 @@ describe("a stream", () => {
   )
 })
 
+const named = (message) => new RegExp(`${message}.*"key":"va\\\\\\\\u000ase\\\\\\\\u001b\\[0m"`)
+
+const slowly = () => Effect.sleep("1 second")
+
 describe("the owner's log names the key", () => {
   const key = "va\nse\u001B[0m"
-  const named = (message) => new RegExp(`${message}.*"key":"va\\\\\\\\u000ase\\\\\\\\u001b\\[0m"`)
 
   it.effect("of a build that hangs, whose callers all hear that it is starting", () =>
     Effect.gen(function* () {
@@ -202,7 +207,6 @@ describe("the owner's log names the key", () => {
 
   it.effect("of no entity that is merely slow", () =>
     Effect.gen(function* () {
-      const slowly = () => Effect.sleep("1 second")
       const { ask, cluster, lines } = yield* start({ build: slowly, close: slowly, options: { idle: "1 second" } })
       yield* ask(lot().Work({ millis: 20_000 }))
       yield* Effect.andThen(cluster.advance("20 seconds"), cluster.stop("a"))

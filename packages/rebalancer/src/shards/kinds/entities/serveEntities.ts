@@ -107,9 +107,10 @@ const serveEntities = Effect.fnUntraced(function* (
 
 const alarmMembers = ["alarm", "alarmAt"]
 
+const refuse = (detail: string) => Effect.die(new OptionInvalid({ of: "entities", option: "alarms", detail }))
+
 /** Returns a check of each entity, for programs without a compiler: their alarms would otherwise never ring. */
 const checkAlarms = (methods: ReadonlyArray<Method>, { alarms }: AllOptions) => {
-  const refuse = (detail: string) => Effect.die(new OptionInvalid({ of: "entities", option: "alarms", detail }))
   const taken = methods.find(({ name }) => alarmMembers.includes(name))
   if (alarms !== undefined && !Predicate.isFunction(alarms)) return refuse("alarms must be a function")
   if (alarms !== undefined && taken !== undefined)
