@@ -1,4 +1,4 @@
-// @effect-diagnostics effectFnImplicitAny:off
+// @effect-diagnostics effectFnImplicitAny:off missingEffectContext:off
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Clock, Context, Cron, Effect, Layer, Logger } from "effect"
 import { TestClock } from "effect/testing"

@@ -34,6 +34,6 @@ await Effect.gen(function* () {
   yield* Effect.repeat(Effect.void, { until: () => closed === keys, schedule: Schedule.spaced("100 millis") })
   yield* Console.log(JSON.stringify({ live, liveBytes, idleBytes: (yield* heapBytes) - beforeBytes }))
 }).pipe(
-  Effect.provide(Things.layerLocal({ run: () => Things.entities(thing, { idle: process.argv[3] }) })),
+  Effect.provide(Things.layerLocal({ run: () => Things.entities(thing, { idle: process.argv[3] as "1 second" }) })),
   Effect.runPromise
 )

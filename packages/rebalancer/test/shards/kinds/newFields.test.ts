@@ -1,4 +1,5 @@
 /** A rolling deploy adds a field to each kind of message, and a later one removes it. */
+// @effect-diagnostics missingEffectContext:off
 import { TestCluster } from "@coterie/election/testing"
 import { assert, describe, it } from "@effect/vitest"
 import { DateTime, Effect, Logger, Metric, Schema, type Scope, Stream, Tracer } from "effect"

@@ -3,7 +3,7 @@
  * lease and the handover in common with every other call. `WakeUps.ts` says when that call is made.
  */
 import { makeAlarm } from "@coterie/membership/internal/alarm"
-import { Cause, Clock, DateTime, Effect, Option, Predicate, Random, type Scope } from "effect"
+import { Cause, Clock, DateTime, Effect, Option, Predicate, Random, Result, type Scope } from "effect"
 
 import type { Reply } from "../../calls/Attempt.ts"
 import { makeCallQueue } from "../../calls/callQueue.ts"
@@ -139,11 +139,8 @@ export const serveAlarms = Effect.fnUntraced(function* (load: AlarmOptions["alar
     let mistake: unknown
     for (const row of yield* Effect.timeout(Effect.scoped(load(until)), timeoutMillis)) {
       // One wrong row must not keep the others from ringing.
-      try {
-        take(row)
-      } catch (thrown) {
-        mistake ??= thrown
-      }
+      const taken = Result.try(() => take(row))
+      if (Result.isFailure(taken)) mistake ??= taken.failure
       if (++count % rowsPerTurn === 0) yield* Effect.yieldNow
     }
     if (mistake !== undefined)
