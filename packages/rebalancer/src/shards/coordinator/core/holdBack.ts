@@ -71,6 +71,8 @@ const hold = (
   for (const shard of suspicion.held) space.heldBack.delete(shard)
   for (const shard of held) {
     space.heldBack.add(shard)
+    // Its owner may have died while it was stopping for a move.
+    space.moving.delete(shard)
     clearTarget(space, shard)
   }
   Object.assign(suspicion, { running, held, untilMillis: Infinity })
