@@ -173,7 +173,7 @@ export const runShards = async <
         Deferred.doneUnsafe(stopCalled, Effect.void)
         return ended
       },
-      metrics: metricsText,
+      metrics: () => metricsText(),
       ended
     })
     const quiet = Effect.all([caller.quietFor(quietTime), reader.quietFor(quietTime)], { concurrency: 2 })

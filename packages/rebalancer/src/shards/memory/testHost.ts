@@ -55,7 +55,7 @@ export const startTestHost = async <Question, Answer, Failure, State, ReadQuesti
     ...promiseCalls<Question, Answer, Failure, Answers>(caller),
     ...promiseReads(reader, run),
     self,
-    metrics: metricsText,
+    metrics: () => metricsText(),
     ownerOf: cluster.ownerOf,
     ready: () => run(Effect.all([mustRun, cluster.rebalance, started, mustRun], { discard: true })),
     drain: () => run(drain()),

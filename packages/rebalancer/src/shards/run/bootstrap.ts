@@ -102,7 +102,10 @@ export const clusterOptions = {
    * `--endpoint`. Processes and kinds of shards may share the port; one process then answers.
    */
   ops: Schema.optionalKey(Port),
-  /** A port on `host`, or on this peer's address, for `/health/live` and `/health/ready`. Kinds of shards may share it. */
+  /**
+   * A port on `host`, or on this peer's address, for `/health/live`, `/health/ready` and `/metrics`. Kinds of shards
+   * may share it.
+   */
   probes: Schema.optionalKey(Port)
 }
 

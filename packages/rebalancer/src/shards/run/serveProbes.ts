@@ -1,12 +1,13 @@
-/** The port of the option `probes`, for an orchestrator or a load balancer. */
+/** The port of the option `probes`, for an orchestrator, a load balancer or Prometheus. */
 import { createServer } from "node:http"
 
 import { formatHostPort } from "@coterie/membership/internal/hostPort"
 import { OptionInvalid } from "@coterie/membership/internal/options"
-import { Effect } from "effect"
+import { Effect, Metric } from "effect"
 
 import type { JoinedKind } from "../node/KindSupervisor.ts"
 import type { ClusterPlace } from "./bootstrap.ts"
+import { metricsText, metricsType } from "./metricsText.ts"
 import { sharedByProcess } from "./sharedByProcess.ts"
 
 /** Answers until the scope closes, if there is a port. Fails with `OptionInvalid` when the port cannot be opened. */
@@ -15,7 +16,7 @@ export const serveProbes = Effect.fnUntraced(function* (options: ClusterPlace, i
   if (port === undefined) return
   const host = hostOf(options)
   const kinds = yield* servers(formatHostPort({ host, port }), name, serve(host, port))
-  kinds.set(name, isReady)
+  kinds.set(name, { isReady, registry: yield* Metric.MetricRegistry })
   yield* Effect.addFinalizer(() => Effect.sync(() => kinds.delete(name)))
 })
 
@@ -38,16 +39,16 @@ export const followReadiness = Effect.fnUntraced(function* ({ isWithdrawing, sha
 const hostOf = ({ host = "127.0.0.1", peers, self = "" }: ClusterPlace): string =>
   peers === undefined ? host : new URL(peers[self] ?? "").hostname.replace(/^\[(.*)\]$/, "$1")
 
-/** Whether each cluster is ready, by its name. */
-type Kinds = Map<string, () => boolean>
+/** The clusters that share a port, by name. */
+type Kinds = Map<string, { readonly isReady: () => boolean; readonly registry: Metric.MetricRegistry }>
 
 const servers = sharedByProcess<Kinds>()
 
 const serve = Effect.fnUntraced(function* (host: string, port: number) {
   const kinds: Kinds = new Map()
   const server = createServer({ requestTimeout: 10_000 }, ({ method = "", url = "" }, response) => {
-    const [status, text] = answer(kinds, method, url.replace(/\?.*/, ""))
-    response.writeHead(status, { "content-type": "text/plain", "cache-control": "no-store" }).end(`${text}\n`)
+    const [status, text, type = "text/plain"] = answer(kinds, method, url.replace(/\?.*/, ""))
+    response.writeHead(status, { "content-type": type, "cache-control": "no-store" }).end(`${text}\n`)
   })
   server.maxConnections = 512
   yield* Effect.acquireRelease(
@@ -63,10 +64,12 @@ const serve = Effect.fnUntraced(function* (host: string, port: number) {
   return kinds
 })
 
-const answer = (kinds: Kinds, method: string, path: string): readonly [status: number, text: string] => {
+const answer = (kinds: Kinds, method: string, path: string): readonly [status: number, text: string, type?: string] => {
   const isReading = ["GET", "HEAD", "OPTIONS"].includes(method)
   if (isReading && path === "/health/live") return [200, "live"]
   if (isReading && path === "/health/ready")
-    return kinds.size > 0 && [...kinds.values()].every((isReady) => isReady()) ? [200, "ready"] : [503, "not ready"]
-  return [404, "this port answers only /health/live and /health/ready"]
+    return kinds.size > 0 && [...kinds.values()].every(({ isReady }) => isReady()) ? [200, "ready"] : [503, "not ready"]
+  if (isReading && path === "/metrics")
+    return [200, metricsText(Array.from(kinds.values(), ({ registry }) => registry)).trimEnd(), metricsType]
+  return [404, "this port answers only /health/live, /health/ready and /metrics"]
 }

@@ -6,14 +6,14 @@ import { once } from "node:events"
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http"
 import { isIP } from "node:net"
 
-import { Effect, Layer, Schedule } from "effect"
+import { Effect, Layer, Metric, Schedule } from "effect"
 import { HttpRouter } from "effect/http"
 
 import { pagePaths, servePage } from "../../servePage.ts"
 import { shardRoutes } from "../api/shardsHandlers.ts"
 import { ShardDirectory } from "../node/ShardDirectory.ts"
 import { combineDirectories } from "./combineDirectories.ts"
-import { metricsText } from "./metricsText.ts"
+import { metricsText, metricsType } from "./metricsText.ts"
 import { sharedByProcess } from "./sharedByProcess.ts"
 
 /** How soon a process looks whether the port is free. */
@@ -26,24 +26,26 @@ const lookAgain = "1 second"
 export const serveShards = (name: string, port: number): Layer.Layer<never, never, ShardDirectory> =>
   Layer.effectDiscard(
     Effect.gen(function* () {
-      const directories = yield* servers(String(port), name, serve(port))
+      const { directories, registries } = yield* servers(String(port), name, serve(port))
       directories.set(name, yield* ShardDirectory)
-      yield* Effect.addFinalizer(() => Effect.sync(() => directories.delete(name)))
+      registries.set(name, yield* Metric.MetricRegistry)
+      yield* Effect.addFinalizer(() => Effect.sync(() => [directories.delete(name), registries.delete(name)]))
     })
   )
 
-const servers = sharedByProcess<Map<string, ShardDirectory["Service"]>>()
+const servers = sharedByProcess<Effect.Success<ReturnType<typeof serve>>>()
 
-/** Answers for the directories that are put into the map that it returns. */
+/** Answers for the clusters that are put into the maps that it returns. */
 const serve = Effect.fnUntraced(function* (port: number) {
   const directories = new Map<string, ShardDirectory["Service"]>()
+  const registries = new Map<string, Metric.MetricRegistry>()
   const routes = Layer.provide(shardRoutes, Layer.succeed(ShardDirectory, combineDirectories(directories)))
   const { handler } = yield* Effect.acquireRelease(
     Effect.sync(() => HttpRouter.toWebHandler(routes, { disableLogger: true })),
     ({ dispose }) => Effect.promise(dispose)
   )
   yield* Effect.acquireRelease(
-    Effect.tryPromise(() => listen(port, handler)),
+    Effect.tryPromise(() => listen(port, { handler, metrics: () => metricsText(registries.values()) })),
     close
   ).pipe(
     Effect.retry({ while: isTaken, schedule: Schedule.spaced(lookAgain) }),
@@ -52,18 +54,21 @@ const serve = Effect.fnUntraced(function* (port: number) {
     ),
     Effect.forkScoped
   )
-  return directories
+  return { directories, registries }
 })
 
 /** Another process has the port, most likely one of ours. */
 const isTaken = ({ cause }: { readonly cause?: unknown }): boolean =>
   cause instanceof Error && "code" in cause && cause.code === "EADDRINUSE"
 
-type Handler = (request: Request) => Promise<Response>
+interface Routes {
+  readonly handler: (request: Request) => Promise<Response>
+  readonly metrics: () => string
+}
 
-const listen = async (port: number, handler: Handler): Promise<Server> => {
+const listen = async (port: number, routes: Routes): Promise<Server> => {
   const server = createServer((message, response) => {
-    answer(handler, message, response).catch(() => response.destroy())
+    answer(routes, message, response).catch(() => response.destroy())
   })
   server.listen(port, "127.0.0.1")
   await once(server, "listening")
@@ -88,7 +93,7 @@ const onlyShows = {
 const page = servePage(async () => (await import("../../page/builtPage.ts")).builtPage)
 
 const answer = async (
-  handler: Handler,
+  { handler, metrics }: Routes,
   { headers, method, url = "/" }: IncomingMessage,
   response: ServerResponse
 ): Promise<void> => {
@@ -102,9 +107,7 @@ const answer = async (
   const wanted = URL.parse(`http://127.0.0.1${url}`)
   if (wanted === null || !url.startsWith("/")) return void response.writeHead(400).end()
   if (wanted.pathname === "/metrics")
-    return void response
-      .writeHead(200, { "content-type": "text/plain; version=0.0.4; charset=utf-8" })
-      .end(metricsText())
+    return void response.writeHead(200, { "content-type": metricsType }).end(metrics())
   const pagePath = pagePaths.find((path) => path === wanted.pathname)
   if (pagePath !== undefined) {
     const file = await page(pagePath, headers)
