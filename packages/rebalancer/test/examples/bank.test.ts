@@ -1,7 +1,8 @@
 import { TestCluster } from "@coterie/election/testing"
 import { assert, it } from "@effect/vitest"
-import { Effect } from "effect"
+import { Effect, Layer } from "effect"
 
+import { Ledger } from "../../../../examples/bank/Ledger.ts"
 import { memoryLedger } from "../../../../examples/bank/memoryLedger.ts"
 import { Accounts, bank, Insufficient, patiently, Transfers } from "../../../../examples/bank/service.ts"
 
@@ -28,4 +29,42 @@ it.effect("a transfer happens once, through a crash and a partition", () =>
     yield* cluster.heal
     assert.deepStrictEqual(yield* cluster.run("b", balances), [40, 60])
   }).pipe(Effect.provide(memoryLedger))
+)
+
+// Each write takes 2 s. Like a statement that has been sent, it cannot be interrupted.
+const slowly = <A>(write: Effect.Effect<A>) => Effect.uninterruptible(Effect.delay(write, "2 seconds"))
+const slowLedger = Layer.effect(
+  Ledger,
+  Ledger.useSync((ledger) =>
+    Ledger.of({
+      ...ledger,
+      fence: (lease) => slowly(ledger.fence(lease)),
+      append: (entry, lease) => slowly(ledger.append(entry, lease))
+    })
+  )
+).pipe(Layer.provide(memoryLedger))
+
+const deposit = (id: string) => Accounts.client("ann", patiently).Deposit({ id, amount: 10 })
+
+it.effect.each(["fence", "deposit"])("a paused owner's late %s is refused", (write) =>
+  Effect.gen(function* () {
+    const cluster = yield* TestCluster.make({ layer: () => bank })
+    const lookUp = Accounts.use((accounts) => accounts.ownerOf("ann"))
+    const found = yield* cluster.run("a", Effect.repeat(Effect.delay(lookUp, 100), { until: Boolean }))
+    const owner = found?.owner ?? ""
+    const other = owner === "a" ? "b" : "a"
+    if (write === "deposit") {
+      yield* cluster.advance("5 seconds") // its fence is stored
+      yield* cluster.run(owner, Effect.forkScoped(deposit("late")))
+      yield* cluster.advance("1 second")
+    }
+    yield* cluster.pause(owner) // in the middle of the write
+    yield* cluster.advance("30 seconds") // the shard gets a new owner
+    yield* cluster.partition([owner]) // so that the shard does not move back
+    yield* cluster.resume(owner)
+    yield* cluster.advance("5 seconds")
+
+    yield* cluster.run(other, deposit("d1"))
+    assert.deepStrictEqual(yield* cluster.run(other, balances), [10, 0])
+  }).pipe(Effect.provide(slowLedger))
 )

@@ -55,11 +55,18 @@ export interface TestCluster<A, E = never> {
   readonly stop: (node: NodeId) => Effect.Effect<void>
   /** Halts a node at once. Its fibers do nothing more, and its finalizers run only when the cluster closes. */
   readonly crash: (node: NodeId) => Effect.Effect<void>
+  /**
+   * Halts a node without interrupting it, as a long garbage collection or a frozen machine does. Time goes on, and no
+   * message reaches the node. A `run` on it waits for `resume`.
+   */
+  readonly pause: (node: NodeId) => Effect.Effect<void>
+  /** Lets a paused node continue where it was halted. `stop` and `restart` do that first. */
+  readonly resume: (node: NodeId) => Effect.Effect<void>
   /** Stops a node if it is running, and starts it again. */
   readonly restart: (node: NodeId) => Effect.Effect<void, E>
   /** Cuts the links between these nodes and all others, in both directions. Earlier cuts remain. */
   readonly partition: (nodes: ReadonlyArray<NodeId>) => Effect.Effect<void>
-  /** Restores all links. */
+  /** Restores the links that `partition` has cut. */
   readonly heal: Effect.Effect<void>
 }
 
@@ -115,6 +122,22 @@ const make = Effect.fnUntraced(function* <A, E, R>(
       return disks.has(node) ? fail(`${node} is not running`) : unknown(node)
     })
 
+  const paused = new Set<NodeId>()
+  const links = nodes.flatMap((from) => nodes.map((to) => ({ from, to, isCut: false })))
+  // Sockets call back outside of a node's fibers, so a paused node would still respond over an open link.
+  const updateLinks = Effect.forEach(
+    links,
+    ({ from, isCut, to }) =>
+      isCut || (from !== to && (paused.has(from) || paused.has(to))) ? network.cut(from, to) : network.heal(from, to),
+    { discard: true }
+  )
+  const resume = Effect.fnUntraced(function* (node: NodeId) {
+    const process = yield* processOf(node)
+    if (!paused.delete(node)) return yield* fail(`${node} is not paused`)
+    process.resume()
+    yield* updateLinks
+  })
+
   const launch = Effect.fnUntraced(function* (self: NodeId) {
     const votes = disks.get(self) ?? (yield* unknown(self))
     if (running.has(self)) return yield* fail(`${self} is already running`)
@@ -125,8 +148,10 @@ const make = Effect.fnUntraced(function* <A, E, R>(
   })
   const end = Effect.fnUntraced(function* (node: NodeId, how: "stop" | "crash") {
     const process = yield* processOf(node)
+    if (how === "stop" && paused.has(node)) yield* resume(node)
     running.delete(node)
     yield* finish(`${node} to ${how}`, process[how])
+    if (paused.delete(node)) yield* updateLinks
     // SWIM tells two runs of a node apart by the times of their starts.
     yield* advance(1)
   })
@@ -146,12 +171,11 @@ const make = Effect.fnUntraced(function* <A, E, R>(
 
   const findLeader = Effect.gen(function* () {
     for (const [node, { building }] of running) {
-      const built = building.pollUnsafe()
+      const built = paused.has(node) ? undefined : building.pollUnsafe()
       if (built !== undefined && (yield* Context.get(yield* Effect.orDie(built), Election).isLeader)) return node
     }
     return undefined
   })
-  const links = nodes.flatMap((from) => nodes.map((to) => ({ from, to })))
 
   const stopAll = (haveCrashed: boolean) => {
     const processes = started.filter(({ ended }) => (ended() === "crashed") === haveCrashed)
@@ -162,6 +186,7 @@ const make = Effect.fnUntraced(function* <A, E, R>(
   }
   // Crashed nodes come last, so that no other node notices their finalizers. Those may fail without the node's fibers.
   yield* Effect.addFinalizer(() => Effect.ensuring(stopAll(false), Effect.exit(stopAll(true))))
+  yield* Effect.addFinalizer(() => Effect.forEach([...paused], resume))
   // All are launched before any is awaited, because a layer may wait for a leader.
   const first = nodes.filter((node) => !options.stopped.includes(node))
   for (const node of first) {
@@ -176,9 +201,9 @@ const make = Effect.fnUntraced(function* <A, E, R>(
       const { fiber, scope } = yield* process.fork(
         Effect.flatMap(Effect.orDie(Fiber.join(process.building)), (context) => Effect.provideContext(effect, context))
       )
-      // The effect's scope also closes with the caller's, unless the node has ended by then.
+      // The effect's scope also closes with the caller's, unless the node has ended by then or is paused.
       const close = Effect.suspend(() =>
-        process.ended() === undefined
+        process.ended() === undefined && !paused.has(node)
           ? finish(`a scope on ${node} to close`, Scope.close(scope, Exit.void))
           : Effect.void
       )
@@ -200,15 +225,27 @@ const make = Effect.fnUntraced(function* <A, E, R>(
     start,
     stop: (node) => end(node, "stop"),
     crash: (node) => end(node, "crash"),
+    pause: Effect.fnUntraced(function* (node) {
+      const process = yield* processOf(node)
+      if (paused.has(node)) return yield* fail(`${node} is already paused`)
+      paused.add(node)
+      process.pause()
+      yield* updateLinks
+    }),
+    resume,
     restart: Effect.fnUntraced(function* (node) {
       if (running.has(node)) yield* end(node, "stop")
       yield* start(node)
     }),
     partition: Effect.fnUntraced(function* (side) {
       for (const node of side) if (!disks.has(node)) return yield* unknown(node)
-      for (const { from, to } of links) if (side.includes(from) !== side.includes(to)) yield* network.cut(from, to)
+      for (const link of links) link.isCut ||= side.includes(link.from) !== side.includes(link.to)
+      yield* updateLinks
     }),
-    heal: Effect.forEach(links, ({ from, to }) => network.heal(from, to), { discard: true })
+    heal: Effect.suspend(() => {
+      for (const link of links) link.isCut = false
+      return updateLinks
+    })
   }
 })
 

@@ -17,6 +17,12 @@ export const makeHaltableRuntime = Effect.gen(function* () {
   let held: Array<() => void> | undefined
   const unlessHalted = (now: () => void, later = now): void => (held === undefined ? now() : void held.push(later))
 
+  const resume = (): void => {
+    const waiting = held ?? []
+    held = undefined
+    for (const proceed of waiting) proceed()
+  }
+
   const scheduler: Scheduler.Scheduler = {
     executionMode: parent.executionMode,
     // A fiber that another fiber wakes runs without a task, until it is told to yield.
@@ -61,13 +67,14 @@ export const makeHaltableRuntime = Effect.gen(function* () {
       Effect.timeoutOrElse({ duration: "10 seconds", orElse: () => Effect.sync(() => void (held ??= [])) })
     ),
     halt: (): void => void (held ??= []),
-    /** Interrupts the halted fibers first, so that they go on with their finalizers and not with their work. */
-    resume: (): void => {
-      if (held === undefined) return
-      for (const fiber of Array.from(fibers)) fiber.interruptUnsafe()
-      const waiting = held
-      held = undefined
-      for (const proceed of waiting) proceed()
+    resume,
+    /**
+     * Resumes, but interrupts the halted fibers first, so that they go on with their finalizers and not with their
+     * work.
+     */
+    interruptHalted: (): void => {
+      if (held !== undefined) for (const fiber of Array.from(fibers)) fiber.interruptUnsafe()
+      resume()
     }
   }
 })

@@ -3,6 +3,7 @@ import { type Heartbeats, Membership, type NodeId, type PeerCalls } from "@coter
 import { Context, Effect, Exit, type Fiber, Layer, Metric, Random, Scope } from "effect"
 
 import type { Election } from "../../Election.ts"
+import { preferWorkers } from "../../leadership/preferWorkers.ts"
 import { HeartbeatLeaseTransport } from "../../strategies/leasedQuorum/HeartbeatLeaseTransport.ts"
 import { LeasedQuorumElection } from "../../strategies/leasedQuorum/LeasedQuorumElection.ts"
 import { PromiseStore } from "../../strategies/leasedQuorum/PromiseStore.ts"
@@ -22,6 +23,9 @@ export interface TestProcess<A, E> {
   ) => Effect.Effect<{ readonly fiber: Fiber.Fiber<X, F>; readonly scope: Scope.Closeable }, never, R>
   /** How the process has ended, or has begun to end. */
   readonly ended: () => "stopped" | "crashed" | undefined
+  /** Halts every fiber until `resume`. */
+  readonly pause: () => void
+  readonly resume: () => void
   /** Halts every fiber, and frees the address. */
   readonly crash: Effect.Effect<void>
   /** Runs the finalizers, and ends the remaining fibers. After a crash, that releases what the process still holds. */
@@ -42,7 +46,7 @@ const leaveAtClose = Layer.effectDiscard(Membership.use(({ leave }) => Effect.ad
 /** Starts a process with its own scheduler, timers, random numbers and metrics. */
 export const startTestProcess = Effect.fnUntraced(function* <A, E, R>(options: TestProcessOptions<A, E, R>) {
   const { layer, network, seed, self, votes } = options
-  const { halt, interruptAll, resume, services } = yield* makeHaltableRuntime
+  const { halt, interruptAll, interruptHalted, resume, services } = yield* makeHaltableRuntime
   const own = services.pipe(
     Context.add(Random.Random, yield* Random.withSeed(Random.Random, seed)),
     Context.add(Metric.MetricRegistry, new Map())
@@ -54,7 +58,8 @@ export const startTestProcess = Effect.fnUntraced(function* <A, E, R>(options: T
   let ended: ReturnType<TestProcess<A, E>["ended"]>
 
   const membership = yield* Scope.provide(network.attach(self), addressScope)
-  const election = LeasedQuorumElection.layer().pipe(
+  const election = preferWorkers.pipe(
+    Layer.provide(LeasedQuorumElection.layer()),
     Layer.provide([HeartbeatLeaseTransport.layer, Layer.succeed(PromiseStore, votes)]),
     Layer.provide(leaveAtClose),
     Layer.provideMerge(membership),
@@ -75,6 +80,8 @@ export const startTestProcess = Effect.fnUntraced(function* <A, E, R>(options: T
       return { fiber: yield* fork(Scope.provide(effect, inner)), scope: inner }
     }),
     ended: () => ended,
+    pause: halt,
+    resume,
     crash: Effect.suspend(() => {
       ended = "crashed"
       halt()
@@ -82,7 +89,7 @@ export const startTestProcess = Effect.fnUntraced(function* <A, E, R>(options: T
     }),
     stop: Effect.suspend(() => {
       ended ??= "stopped"
-      resume()
+      interruptHalted()
       return Scope.close(scope, Exit.void)
     }).pipe(Effect.ensuring(freeAddress), Effect.ensuring(interruptAll))
   } satisfies TestProcess<A, E>

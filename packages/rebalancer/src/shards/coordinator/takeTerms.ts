@@ -10,6 +10,7 @@
  */
 import { type EarlierGrants, Election, LeaderLease, LeadershipLost } from "@coterie/election"
 import { leaseClock } from "@coterie/election/internal/driveCore"
+import { AnyLeaderWillDo } from "@coterie/election/internal/preferWorkers"
 import { closingTimeout } from "@coterie/membership/internal/closingTimeout"
 import { keepRunning } from "@coterie/membership/internal/keepRunning"
 import { Duration, Effect, Schema, type Scope } from "effect"
@@ -81,7 +82,11 @@ export const takeTerms = Effect.fnUntraced(function* (
   })
   return yield* election
     .whileLeader(lead)
-    .pipe(Effect.retry({ while: isLost }), keepRunning("shards", undefined, "1 second"))
+    .pipe(
+      Effect.provideService(AnyLeaderWillDo, true),
+      Effect.retry({ while: isLost }),
+      keepRunning("shards", undefined, "1 second")
+    )
 })
 
 const unknownGrants: EarlierGrants = { smallTerm: undefined, lasting: Duration.zero, isComplete: false }

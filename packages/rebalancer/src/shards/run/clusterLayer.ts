@@ -3,6 +3,7 @@
  * `coterie shards`, and the supervisor of the kinds.
  */
 import { Election, LeaseStore } from "@coterie/election"
+import { preferWorkers } from "@coterie/election/internal/preferWorkers"
 import type { Membership, PeerCalls } from "@coterie/membership"
 import { closingTimeout } from "@coterie/membership/internal/closingTimeout"
 import { keepRunning } from "@coterie/membership/internal/keepRunning"
@@ -34,6 +35,8 @@ export const clusterLayer = (
   return Layer.merge(Layer.effect(KindSupervisor, superviseKinds(options, onlyKind)), serveOps(options)).pipe(
     // Without it, no shard would get an owner while a process without kinds leads.
     Layer.provideMerge(ShardDirectory.layer({ interval: intervalOf(options) })),
+    // `runShards` has no leader's tasks.
+    Layer.provideMerge(onlyKind === undefined ? preferWorkers : Layer.empty),
     Layer.provideMerge(bootstrap(options, onlyKind)),
     Layer.provide(Layer.effectDiscard(checked))
   )
