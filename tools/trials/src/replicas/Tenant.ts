@@ -212,16 +212,16 @@ export class Tenant {
   }
 
   /**
-   * The voters take turns. A write that hangs at one of them holds no other back, so a pause is the group's and not a
-   * client's timeout.
+   * The voters take turns. A write that hangs holds no other back for more than a second, so a pause is the group's and
+   * not a client's timeout. Followers pass their writes on, so those at all voters hang when the leader does.
    */
   async #keepWriting(all: () => ReadonlyArray<string>, mayRefuse: boolean): Promise<void> {
-    const busy = new Set<string>()
+    const busyUntilMs = new Map<string, number>()
     const writeAt = async ([url, ...others]: ReadonlyArray<string>): Promise<void> => {
       if (url === undefined) return
-      busy.add(url)
+      busyUntilMs.set(url, this.#timeline.now() + 1000)
       const failure = await this.#write(url).then(() => undefined, String)
-      busy.delete(url)
+      busyUntilMs.delete(url)
       if (failure === undefined) return
       // A machine without a voter refuses the connection.
       if (mayRefuse && others.length > 0 && failure.includes("ECONNREFUSED")) return writeAt(others)
@@ -229,7 +229,7 @@ export class Tenant {
     }
     for (; !this.#stop.signal.aborted; await pause(writeEveryMs)) {
       if (this.isResting) continue
-      const urls = all().filter((url) => !busy.has(url))
+      const urls = all().filter((url) => (busyUntilMs.get(url) ?? 0) <= this.#timeline.now())
       const first = this.#sent % urls.length
       void writeAt([...urls.slice(first), ...urls.slice(0, first)])
     }
