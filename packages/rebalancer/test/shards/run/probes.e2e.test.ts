@@ -57,8 +57,9 @@ it("both ports serve the metrics of the shards and of the program, from the prog
           .toMatch(/^(?=.*\ncoterie_bids_total 3\n)(?=.*coterie_shards_owned\{space="lots"\} 2)/s)
       )
   }).pipe(
-    Effect.provide(Layer.provide(Lots.layer({ run: () => Effect.void }), cluster)),
-    Effect.provide(Logger.layer([])),
+    Effect.provide(
+      Lots.layer({ run: () => Effect.void }).pipe(Layer.provide(cluster), Layer.provide(Logger.layer([])))
+    ),
     Effect.provideService(Metric.MetricRegistry, new Map()),
     Effect.runPromise
   )
