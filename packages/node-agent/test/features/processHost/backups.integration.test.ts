@@ -93,8 +93,11 @@ for (const engine of [etcd, rqlite]) {
       await node.host.stop(copy)
       await node.host.destroy(copy)
     }
-    writeFileSync(`${directory}/${name}`, flipped(sound, 8 * (sound.length - 512)))
-    assert.match(await failureOf(Array.fromAsync(node.host.backups.read(name))), /damaged.*checksum/)
+    const withoutLabel = Buffer.from(sound).fill(0, sound.length - 512)
+    for (const damaged of [flipped(sound, 8 * (sound.length - 512)), withoutLabel]) {
+      writeFileSync(`${directory}/${name}`, damaged)
+      assert.match(await failureOf(Array.fromAsync(node.host.backups.read(name))), /damaged.*checksum/)
+    }
   })
 
   it.skipIf(!engine.available)(`a damaged backup of ${engine.kind} lets no earlier one expire`, async () => {
