@@ -160,12 +160,10 @@ const Flags = ({
   return (
     <>
       {servers.some(({ answers }) => answers === false) && <Badge tone="bad">{engine} does not answer</Badge>}
-      {(isDrained || draining === true) &&
-        (stillLeads ? (
-          <Badge tone="warn">draining, still leads</Badge>
-        ) : (
-          <Badge tone="info">{isDrained ? "drained" : "draining"}</Badge>
-        ))}
+      {(isDrained || draining === true) && (
+        <Badge tone="info">{isDrained && !stillLeads ? "drained" : "draining"}</Badge>
+      )}
+      {(isDrained || draining === true) && stillLeads && <Badge tone="warn">leads</Badge>}
       {state === "alive" && reach === "unreachable" && <Badge tone="warn">unreachable</Badge>}
     </>
   )

@@ -33,6 +33,7 @@ const listed = [
   ["`ShardKind.make`", "rebalancer/src/shards/kinds/Messages.ts", "ShardKindOptions"],
   ["`ShardCluster`", "rebalancer/src/ShardCluster.ts", "ShardClusterOptions"],
   ["`entities` of a kind", "rebalancer/src/shards/kinds/entities/Methods.ts", "EntityOptions"],
+  ["`entities` with alarms", "rebalancer/src/shards/kinds/entities/Methods.ts", "AlarmOptions"],
   ["A kind's layer", "rebalancer/src/shards/node/layerOptions.ts", "ShardsOptionsInput"],
 
   ["`openReads`", "locality/src/openReads.ts", "OpenReadsOptions"],
