@@ -101,6 +101,7 @@ export class KeyQueues {
     const mayBeLate = method !== undefined && attempt.waitMillis < patientMillis
     const isCrowdedOut = open.call > crowded.open && waiting.size >= crowded.waiting
     if (isCrowdedOut || (mayBeLate && waiting.size > 0 && backlog.millisUntilEndOf(method) > attempt.waitMillis)) {
+      if (mayBeLate) backlog.refuse(method, monotonicMillisOf(clock))
       run.end(isCrowdedOut ? crowdedOut : tooLate)
       return () => undefined
     }
@@ -125,13 +126,14 @@ export class KeyQueues {
       // A handler that waits too, as an entity's does, has only the rest of the time.
       const waitMillis = Math.max(0, dueMillis - startMillis)
       const isLate = mayBeLate && backlog.millisOf(method) > waitMillis
+      if (isLate) backlog.refuse(method, startMillis)
       if (isLate || !run.isMine()) {
         giveUp(isLate ? tooLate : notMine)
         return this.#release(key)
       }
       leave()
       const release = (): void => {
-        if (method !== undefined) backlog.record(method, monotonicMillisOf(clock) - startMillis)
+        if (method !== undefined) backlog.record(method, startMillis, monotonicMillisOf(clock))
         this.#release(key)
       }
       const previous = switchAccount(run.account)

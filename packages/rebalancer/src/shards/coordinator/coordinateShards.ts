@@ -86,8 +86,12 @@ export const coordinateShards = Effect.fnUntraced(function* (
         return Deferred.succeed(outranked, effect.term)
       case "Probation":
         return Effect.logWarning(probationWarning, { name: effect.space, node: effect.node, shard: effect.shard })
-      case "HeldBack":
-        return Effect.logError(heldBackError, { name: effect.space, shard: effect.shard, pauseMillis: effect.millis })
+      case "HeldBack": {
+        const { isKnown, millis: pauseMillis, shards, space: name } = effect
+        return isKnown
+          ? Effect.logError(heldBackError, { name, shard: shards[0], pauseMillis })
+          : Effect.logWarning(searchWarning, { name, shards: shards.slice(0, 100), pauseMillis })
+      }
       case "Dropped":
         return countDropped(effect.reason)
     }
@@ -141,6 +145,8 @@ const probationWarning =
 
 const heldBackError =
   "the owners of a shard die soon after they get it, so it gets none for a while; its run or one of its keys may be the cause"
+
+const searchWarning = "several shards keep losing their owners, so half of them start later, to show which is the cause"
 
 const drawId = Effect.zipWith(Clock.currentTimeMillis, Random.next, runName)
 

@@ -9,10 +9,13 @@
 const turnsKept = 5
 const turnsNeeded = 3
 
+const staleMillis = 5000
+
 interface MethodBacklog {
   waiting: number
   turnsMillis: ReadonlyArray<number>
   millis: number
+  recordedAtMillis: number
 }
 
 export class Backlog<Method> {
@@ -24,11 +27,22 @@ export class Backlog<Method> {
   }
 
   /** Notes how long a call has held the key. */
-  record(method: Method, millis: number): void {
+  record(method: Method, startMillis: number, nowMillis: number): void {
     const own = this.#of(method)
-    own.turnsMillis = [...own.turnsMillis, millis].slice(-turnsKept)
+    own.recordedAtMillis = nowMillis
+    own.turnsMillis = [...own.turnsMillis, nowMillis - startMillis].slice(-turnsKept)
     const sorted = own.turnsMillis.toSorted((one, other) => one - other)
     if (sorted.length >= turnsNeeded) own.millis = sorted[(sorted.length - 1) >> 1] ?? 0
+  }
+
+  /**
+   * Notes a refusal. A method that is always refused is never measured again, so after a while its times are forgotten.
+   * They may come from a hiccup of the database.
+   */
+  refuse(method: Method, nowMillis: number): void {
+    const own = this.#of(method)
+    if (nowMillis - own.recordedAtMillis > Math.max(staleMillis, 2 * own.millis))
+      Object.assign(own, { turnsMillis: [], millis: 0 })
   }
 
   /** How long one call takes; 0 while that is unknown. */
@@ -44,7 +58,7 @@ export class Backlog<Method> {
   }
 
   #of(method: Method): MethodBacklog {
-    const own = this.#methods.get(method) ?? { waiting: 0, turnsMillis: [], millis: 0 }
+    const own = this.#methods.get(method) ?? { waiting: 0, turnsMillis: [], millis: 0, recordedAtMillis: 0 }
     this.#methods.set(method, own)
     return own
   }

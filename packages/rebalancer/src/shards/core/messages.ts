@@ -105,6 +105,9 @@ export interface HostWork {
   readonly failing: ReadonlyArray<number>
 }
 
+/** For each shard whose owners have died soon after they got it: how many in a row, and how long it is still held back. */
+export type Deaths = ReadonlyArray<readonly [shard: number, count: number, heldMillis: number]>
+
 /** A host asks to keep its shards. Sent every interval, and at once when the coordinator asks or a shard ended. */
 export interface Renewal {
   readonly space: SpaceSettings
@@ -146,6 +149,8 @@ export interface Renewal {
   readonly uptimeMillis?: number
   /** What is left of the `rolloutMillis` that it was told last. */
   readonly rolloutMillis?: number
+  /** What it was told last. Only a new coordinator reads it. */
+  readonly deaths?: Deaths
 }
 
 /** A state of the table of owners: versions rise with every change and begin again with every term. */
@@ -217,6 +222,8 @@ export interface Leases {
   readonly isReady: boolean
   /** To the new hosts of a rollout: how long it lasts if no other host starts or stops. */
   readonly rolloutMillis?: number
+  /** For the next coordinator. */
+  readonly deaths?: Deaths
   /** Whether there is more to tell than fits: the host renews again at once. */
   readonly more: boolean
   /** Which copies to keep: one letter of `copyRole` per shard. Undefined for a host without copies. */

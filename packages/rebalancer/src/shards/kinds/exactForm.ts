@@ -47,21 +47,22 @@ export const survivesCopy = (value: unknown, seen = new Set<object>()): boolean 
 
 /**
  * An encoded message as it travels. Its plain form does if it has no JSON form, or if that would exceed the limit of a
- * message: the JSON form has bytes in base64, and its notes have them again. Throws `CannotTravel`.
+ * message: the notes repeat all bytes, maps and sets, which JSON lacks. Throws `CannotTravel`.
  */
 export const annotate = (encoded: unknown, ast: SchemaAST.AST, json: () => Option.Option<unknown>): Annotated => {
   const [plain, instances] = toPlain(encoded, [ast], [])
-  const base64Bytes = (bytesIn(plain) * 4) / 3
-  const fits = base64Bytes < smallBytes || serialize(plain).length + base64Bytes + smallBytes <= encodedBytesMax
+  const extraBytes = (repeatedBytes(plain) * 4) / 3
+  const fits = extraBytes < smallBytes || serialize(plain).length + extraBytes + smallBytes <= encodedBytesMax
   const value = fits ? Option.getOrElse(json(), () => plain) : plain
   return new Annotated(value, [changesBetween(value, plain), instances] satisfies Notes)
 }
 
 const smallBytes = 65_536
 
-const bytesIn = (plain: unknown): number => {
+const repeatedBytes = (plain: unknown): number => {
   if (ArrayBuffer.isView(plain)) return plain.byteLength
-  return hasMembers(plain) ? Object.values(plain).reduce((sum: number, member) => sum + bytesIn(member), 0) : 0
+  if (types.isMap(plain) || types.isSet(plain)) return serialize(plain).length
+  return hasMembers(plain) ? Object.values(plain).reduce((sum: number, member) => sum + repeatedBytes(member), 0) : 0
 }
 
 /** The encoded message that `annotate` was given. */

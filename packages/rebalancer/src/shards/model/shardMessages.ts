@@ -14,6 +14,8 @@ const run = Schema.String.check(Schema.isPattern(/^[0-9a-z-]{1,64}$/))
 
 const amounts = Schema.Array(Schema.Finite.check(Schema.isGreaterThanOrEqualTo(0)))
 
+const deaths = Schema.optionalKey(Schema.Array(Schema.Tuple([count, positive, count])))
+
 const Report = Schema.Struct({
   usage: Schema.optionalKey(
     Schema.Struct({
@@ -74,7 +76,8 @@ const RenewalMessage = Schema.Struct({
   ),
   work: Schema.Struct({ starting: count, running: count, failing: integers }),
   uptimeMillis: Schema.optionalKey(Schema.Finite),
-  rolloutMillis: Schema.optionalKey(Schema.Finite)
+  rolloutMillis: Schema.optionalKey(Schema.Finite),
+  deaths
 })
 
 const signature = { term: count, by: Schema.optionalKey(run) }
@@ -105,6 +108,7 @@ const AnswerMessage = Schema.NullOr(
       isSettled: Schema.Boolean,
       isReady: Schema.Boolean,
       rolloutMillis: Schema.optionalKey(Schema.Finite),
+      deaths,
       more: Schema.Boolean,
       roles: Schema.optionalKey(Schema.String)
     }),

@@ -165,6 +165,16 @@ it.effect("a shard runs eight alarms at a time, the earliest first", () =>
   })
 )
 
+it.effect("alarms that keep hanging leave places for the others", () =>
+  Effect.gen(function* () {
+    const stored = new Map(Array.from({ length: 40 }, (_, index) => [`k${index}`, 0]))
+    const { ask, rings, until } = yield* start({ stored, alarm: (at) => (at === 0 ? Effect.never : undefined) })
+    yield* ask(timer().Set({ at: 220_000 }))
+    yield* until(221_000)
+    assert.deepInclude(rings, ["ann", 220_000])
+  })
+)
+
 describe("an alarm is tried again after a growing pause, and the log names its key", () => {
   it.effect.each([
     ["fails", () => Effect.fail("the disk is full"), "the disk is full"],

@@ -1,15 +1,16 @@
 // @effect-diagnostics effectFnImplicitAny:off
+import { leaderTask } from "@coterie/election"
 import { TestCluster } from "@coterie/election/testing"
 import { assert, it } from "@effect/vitest"
-import { Effect, Logger, Schema } from "effect"
+import { Effect, Layer, Logger, Schema } from "effect"
 
 import { ShardKind } from "../../../src/index.ts"
 
 const Reports = ShardKind.make({ name: "reports", shards: 24, reply: Schema.Int })
 const owners = ["a", "b", "c"]
 
-/** The node `front` coordinates. A process dies when `kills` says so of a shard that it starts, and is then restarted. */
-const start = Effect.fnUntraced(function* (kills, { downSeconds }) {
+/** A process dies when `kills` says so of a shard that it starts, and is then restarted. */
+const start = Effect.fnUntraced(function* (kills, { downSeconds, workers = owners, voters = ["front"] }) {
   const world = { running: new Map(), deaths: [], lines: [], second: 0 }
   const run = (node) => (shard) =>
     Effect.acquireRelease(
@@ -17,9 +18,12 @@ const start = Effect.fnUntraced(function* (kills, { downSeconds }) {
       () => Effect.sync(() => world.running.get(shard) === node && world.running.delete(shard))
     )
   const cluster = yield* TestCluster.make({
-    nodes: ["front", ...owners],
-    voters: ["front"],
-    layer: (node) => Reports.layer(node === "front" ? {} : { run: run(node) })
+    nodes: [...new Set(["front", ...voters, ...workers])],
+    voters,
+    layer: (node) =>
+      workers.includes(node)
+        ? Layer.merge(voters.includes(node) ? leaderTask(Effect.never) : Layer.empty, Reports.layer({ run: run(node) }))
+        : Reports.layer()
   }).pipe(Effect.provide(Logger.layer([Logger.make(({ message }) => world.lines.push(JSON.stringify(message)))])))
   yield* cluster.run(
     "front",
@@ -42,19 +46,21 @@ const start = Effect.fnUntraced(function* (kills, { downSeconds }) {
 })
 
 it.effect.each([
-  [[5], 2],
-  [[23], 12],
-  [[2, 17], 2]
+  [[5], { downSeconds: 2 }],
+  [[23], { downSeconds: 12 }],
+  [[2, 17], { downSeconds: 2 }],
+  [[5], { downSeconds: 2, voters: owners }],
+  [[20], { downSeconds: 2, voters: ["front", "web", "a"], workers: ["a"] }]
 ])(
-  "the shards %j that end their owners are held back, if a restart takes %i s, and the others run",
-  ([deadly, downSeconds]) =>
+  "the shards %j that end their owners are held back with %j, and the others run",
+  ([deadly, layout]) =>
     Effect.gen(function* () {
       const world = { isFixed: false }
       const { cluster, deaths, lines, pass, running } = yield* start(
         (shard) => !world.isFixed && deadly.includes(shard),
-        { downSeconds }
+        layout
       )
-      yield* pass(300)
+      yield* pass(400)
       const before = deaths.length
       let goodSeconds = 0
       for (let second = 0; second < 100; second++) {
@@ -71,7 +77,7 @@ it.effect.each([
 
       // A deploy can go on while a shard is held back.
       world.isFixed = true
-      yield* pass(downSeconds + 1)
+      yield* pass(layout.downSeconds + 1)
       yield* Effect.andThen(
         cluster.restart("a"),
         cluster.run(
@@ -85,4 +91,16 @@ it.effect.each([
       while (running.size < Reports.shards) yield* pass(5)
     }),
   120_000
+)
+
+it.effect("an owner that is cut off again and again has not died, and gets all its shards back", () =>
+  Effect.gen(function* () {
+    const { cluster, lines, pass, running } = yield* start(() => false, { workers: ["a"] })
+    for (let round = 0; round < 5; round++) {
+      yield* Effect.andThen(cluster.partition(["a"]), pass(10))
+      yield* Effect.andThen(cluster.heal, pass(6))
+      assert.strictEqual(running.size, Reports.shards)
+    }
+    assert.notMatch(lines.join(), /owners/)
+  })
 )

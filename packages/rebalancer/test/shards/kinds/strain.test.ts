@@ -19,14 +19,22 @@ const range = (length: number) => Array.from({ length }, (_, index) => index)
 const outcomeOf = Effect.match({ onSuccess: () => "answered", onFailure: ({ code, outcome }) => `${outcome} ${code}` })
 
 /** The node `front` calls, and is the only voter. */
-const start = Effect.fnUntraced(function* ({ build, close, options, owners = ["a"], watch, work } = {}) {
+const start = Effect.fnUntraced(function* ({
+  build,
+  close,
+  get = Effect.void,
+  options,
+  owners = ["a"],
+  watch,
+  work
+} = {}) {
   const world = { ran: [], closed: [], lines: [] }
   const entity = Effect.fnUntraced(function* (key, node) {
     yield* build?.(key, node) ?? Effect.void
     yield* Effect.addFinalizer(() => Effect.suspend(() => (world.closed.push(key), close?.(key) ?? Effect.void)))
     return Lots.of({
       Work: ({ id, millis }) => Effect.suspend(() => (world.ran.push(id), work ?? Effect.sleep(millis))),
-      Get: () => Effect.void,
+      Get: () => get,
       Watch: () =>
         Stream.concat(Stream.make(1), Stream.fromEffect(Effect.andThen(watch?.(node) ?? Effect.void, Effect.never)))
     })
@@ -61,6 +69,9 @@ const offer = Effect.fnUntraced(function* (load, count) {
 const later = (call) => Effect.delay(Effect.timed(outcomeOf(call)), 4500)
 
 const workAt = (id, millis, delay) => Effect.delay(lot().Work({ id, millis }), delay)
+
+const workSoon = (millis: number, timeout = "2 seconds") =>
+  Effect.delay(outcomeOf(lot("vase", timeout).Work({ millis })), 1000)
 
 describe("a key", () => {
   it.effect("at three times its capacity answers the calls that it runs, and refuses the others", () =>
@@ -105,6 +116,16 @@ describe("a key", () => {
     60_000
   )
 
+  it.effect("that stays busy takes a method again after a hiccup has made it slow", () =>
+    Effect.gen(function* () {
+      const { ask } = yield* start({ get: Effect.sleep(50) })
+      yield* ask(Effect.forkScoped(all(range(3).map(() => Effect.forever(Effect.ignore(lot().Get()))))))
+      yield* ask(Effect.replicateEffect(workSoon(2500, "1 minute"), 3))
+      const outcomes = yield* ask(Effect.replicateEffect(workSoon(50), 8))
+      assert.deepStrictEqual([outcomes[0], outcomes[7]], ["notRun overloaded", "answered"])
+    })
+  )
+
   it.effect("keeps the order of calls that wait for more than a minute", () =>
     Effect.gen(function* () {
       const { ask, ran } = yield* start()
@@ -125,6 +146,14 @@ it.effect("a process at its limit closes the entity that has been idle longest, 
     yield* cluster.advance("2 seconds")
     yield* ask(lot("e").Get())
     assert.lengthOf(closed, 2)
+  })
+)
+
+it.effect("entities whose finalizers are slow count against the limit too", () =>
+  Effect.gen(function* () {
+    const { ask } = yield* start({ options: { limit: 3 }, close: slowly })
+    const outcomes = yield* ask(Effect.forEach(range(8), (key) => outcomeOf(lot(`${key}`).Get())))
+    assert.strictEqual(outcomes.indexOf("notRun overloaded"), 6)
   })
 )
 
@@ -257,5 +286,17 @@ it.live.each([1, 8, 15])("%i MiB of bytes arrive beside a DateTime", (mebibytes)
     const sent = { bytes: new Uint8Array(mebibytes * 2 ** 20).fill(7), at: DateTime.makeUnsafe(5) }
     const { at, bytes } = yield* Effect.provide(Files.call("report", sent, { timeout: "1 minute" }), layer)
     assert.deepStrictEqual([Buffer.compare(bytes, sent.bytes), DateTime.toEpochMillis(at)], [0, 5])
+  })
+)
+
+it.live("9 MiB in a map arrive beside a DateTime", () =>
+  Effect.gen(function* () {
+    const request = Schema.Struct({ texts: Schema.ReadonlyMap(Schema.Int, Schema.String), at: Schema.DateTimeUtc })
+    const Files = ShardKind.make({ name: "files", shards: 1, request })
+    const layer = Files.layerLocal({
+      run: () => Files.answer(({ question }) => Effect.succeed(question.texts.get(1).length))
+    })
+    const sent = { texts: new Map([[1, "x".repeat(9 * 2 ** 20)]]), at: DateTime.makeUnsafe(5) }
+    assert.strictEqual(yield* Effect.provide(Files.call("report", sent, { timeout: "1 minute" }), layer), 9 * 2 ** 20)
   })
 )

@@ -9,6 +9,7 @@ import { listBytesMax, tokensPerList } from "../../core/messageSize.ts"
 import { tellChanges } from "./changeLog.ts"
 import { type CoordinatorState, type CoordinatorTurn, signatureOf } from "./coordinatorState.ts"
 import { takeLetGo } from "./freeShards.ts"
+import { takeDeaths, tellDeaths } from "./holdBack.ts"
 import { isDeaf, mayTake } from "./hostCondition.ts"
 import { confirmListing } from "./hostListing.ts"
 import { giveShards } from "./moveShards.ts"
@@ -52,6 +53,7 @@ export const answerRenewal = (turn: CoordinatorTurn, from: string, renewal: Rene
   }
   const host = hostOf(space, from, renewal, nowMillis)
   if (noteRenewal(turn, space, host, renewal)) noteHosts(turn, space)
+  takeDeaths(turn, space, renewal)
   takeReports(turn, space, host, renewal)
   takeLetGo(turn, space, host, renewal)
   if (renewal.loads !== undefined) takeLoads(space.loads, space.settings.shards, renewal.loads)
@@ -149,6 +151,7 @@ const answer = (
       isSettled,
       isReady: isSettled && hasProvedItself(space, host),
       ...tellRollout(space, host, nowMillis),
+      ...tellDeaths(state, space, nowMillis),
       more: more || mustConfirm,
       ...(isStateful(space) && host.copies !== undefined ? { roles: writeRoles(state, space, host, nowMillis) } : {})
     }

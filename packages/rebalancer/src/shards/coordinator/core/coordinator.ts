@@ -17,7 +17,7 @@ import type {
 } from "./coordinatorState.ts"
 import { expireHosts, isFree } from "./freeShards.ts"
 import { hasHeardAll } from "./hasHeardAll.ts"
-import { trySuspects } from "./holdBack.ts"
+import { reviewDeaths } from "./holdBack.ts"
 import { conditionOf } from "./hostCondition.ts"
 import { restartListing } from "./hostListing.ts"
 import { relieveHosts } from "./hotShards.ts"
@@ -157,7 +157,7 @@ const tick = (turn: CoordinatorTurn): Iterable<Space> => {
   state.tickAtMillis = nowMillis + state.timing.intervalMillis / 4
   for (const space of state.spaces.values()) {
     expireHosts(turn, space)
-    trySuspects(turn, space)
+    reviewDeaths(turn, space)
     expireRollout(turn, space)
     for (const host of space.hosts.values()) if (isAwaited(turn, space, host)) want(turn, host.node)
     noteHosts(turn, space)

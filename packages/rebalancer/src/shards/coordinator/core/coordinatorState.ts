@@ -76,8 +76,14 @@ export type CoordinatorEffect =
   | { readonly _tag: "Outranked"; readonly term: number }
   /** To be logged: this shard ran well before, and fails at the node, which gets no more shards for now. */
   | { readonly _tag: "Probation"; readonly space: string; readonly node: string; readonly shard: number }
-  /** To be logged: the owners of this shard die, so it gets none for this long. */
-  | { readonly _tag: "HeldBack"; readonly space: string; readonly shard: number; readonly millis: number }
+  /** To be logged: these shards get no owner for this long, because theirs have died. Unless `isKnown`, it is a search. */
+  | {
+      readonly _tag: "HeldBack"
+      readonly space: string
+      readonly shards: ReadonlyArray<number>
+      readonly millis: number
+      readonly isKnown: boolean
+    }
   /**
    * Something was dropped, to be counted: a renewal of a host that obeys a higher term; an assignment beyond the last
    * token of a term.

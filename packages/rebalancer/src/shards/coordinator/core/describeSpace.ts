@@ -4,7 +4,7 @@
  */
 import type { FailingShard } from "../../core/messages.ts"
 import type { CoordinatorState } from "./coordinatorState.ts"
-import { deathsMax, whyHeldBack } from "./holdBack.ts"
+import { whyHeldBack } from "./holdBack.ts"
 import { conditionOf, type HostCondition } from "./hostCondition.ts"
 import { usageOf } from "./shardSetUsage.ts"
 import { ownerOfShard, type PlacementCause, type Space, type SpaceHost } from "./space.ts"
@@ -69,10 +69,10 @@ export const describeSpace = (state: CoordinatorState, name: string, nowMillis: 
   const hosts = [...space.hosts.values()]
   const collectingMs = Math.ceil(state.unreportedAreFreeAtMillis - nowMillis)
   const isCollecting = collectingMs > 0 && (space.tokens.includes(0) || space.copies?.isInformed === false)
-  const heldBack = [...space.heldBack].map((shard) => ({
+  const heldBack = [...space.heldBack.keys()].map((shard) => ({
     shard,
     owner: space.formers[shard] ?? "",
-    failures: deathsMax,
+    failures: space.deaths.get(shard) ?? 1,
     lastError: whyHeldBack(space, shard, nowMillis) ?? ""
   }))
   return {

@@ -72,15 +72,6 @@ export interface Learner {
   sinceMillis: number
 }
 
-/** Shards among which one makes its owners die. Changed in place. */
-export interface Suspicion {
-  running: ReadonlyArray<number>
-  held: ReadonlyArray<number>
-  /** Once a single shard is left: how many pauses it has had, and when the current one ends. */
-  pauses: number
-  untilMillis: number
-}
-
 /** The copies of one space. Changed in place. */
 export interface SpaceCopies {
   /**
@@ -146,10 +137,13 @@ export interface Space {
   readonly failing: Set<number>
   readonly failedBefore: Set<number>
   /** By shard: how many owners in a row have died soon after they got it. */
-  readonly deaths: Uint8Array
-  readonly suspicions: Set<Suspicion>
-  /** The shards that the suspicions hold back. They have no owner, and nothing waits for them. */
-  readonly heldBack: Set<number>
+  readonly deaths: Map<number, number>
+  /** By shard: until when it gets no owner for that reason. Nothing waits for such a shard. */
+  readonly heldBack: Map<number, number>
+  /** The last death that was counted, in case its run was only cut off. */
+  lastDeath?: { readonly run: string; readonly shards: ReadonlyArray<number> } | undefined
+  /** Set if there was an earlier coordinator: whether the shards that went with it have been counted. */
+  succession?: "open" | "counted"
   /** During a rollout: hosts that started from `newSinceMillis` on are its new ones. */
   rollout?: { readonly newSinceMillis: number; readonly untilMillis: number } | undefined
   readonly log: ChangeLog
@@ -206,9 +200,8 @@ export const openSpace = (settings: SpaceSettings, nowMillis: number): Space => 
   formers: Array.from({ length: settings.shards }, () => undefined),
   failing: new Set(),
   failedBefore: new Set(),
-  deaths: new Uint8Array(settings.shards),
-  suspicions: new Set(),
-  heldBack: new Set(),
+  deaths: new Map(),
+  heldBack: new Map(),
   log: emptyLog(settings.shards),
   unowned: settings.shards,
   loads: emptyLoads(settings.shards),

@@ -1,6 +1,7 @@
 /** State, events and effects of a host: one process that runs shards of one space. */
 import type { HostCopies } from "../../core/copyMessages.ts"
 import type {
+  Deaths,
   Answer,
   Ask,
   HeardAnswer,
@@ -156,6 +157,7 @@ export interface HostState {
   isSettled: boolean
   isReady?: boolean
   rolloutUntilMillis?: number
+  deaths?: Deaths | undefined
   refused: RefusalReason | undefined
   /** Where shards have state: what each renewal says of the copies here, and the roles in the newest answer. */
   copies?: HostCopies

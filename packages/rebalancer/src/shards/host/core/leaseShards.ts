@@ -39,6 +39,7 @@ export const takeLeases = (turn: HostTurn, answer: Leases): void => {
   state.hasOthers = answer.hasOthers
   state.isSettled = answer.isSettled
   state.rolloutUntilMillis = sentAtMillis + (answer.rolloutMillis ?? 0)
+  state.deaths = answer.deaths
   takeChanges(state.owners, answer.term, answer.table)
 
   const heard = state.heard ?? { sentAtMillis, version: 0 }

@@ -42,7 +42,7 @@ const writeRenewal = (state: HostState, nowMillis: number): Renewal => {
   const report = isLong ? undefined : state.report
   if (report !== undefined) state.report = undefined
   const { capacity, run, space, zone } = state.options
-  const { copies, draining, heard, leaving, term, termBy } = state
+  const { copies, deaths, draining, heard, leaving, term, termBy } = state
   return {
     space,
     run,
@@ -58,6 +58,7 @@ const writeRenewal = (state: HostState, nowMillis: number): Renewal => {
     ...(report === undefined ? {} : { report }),
     ...(zone === undefined ? {} : { zone }),
     ...(copies === undefined ? {} : { copies }),
+    ...(deaths && { deaths }),
     work: writeWork(state),
     ...writeAges(state, nowMillis)
   }

@@ -78,6 +78,7 @@ const hangMillis = 10_000
 interface Population {
   /** How many are building or live. */
   count: number
+  closing: number
   /** The idle ones with their tables, the one that has been idle longest first. */
   readonly idle: Map<object, { close(entity: object): void }>
 }
@@ -106,7 +107,7 @@ export class EntityTable<Handlers> {
 
   constructor(options: EntityTableOptions<Handlers>) {
     this.#options = options
-    this.#population = populations.get(options.clock) ?? { count: 0, idle: new Map() }
+    this.#population = populations.get(options.clock) ?? { count: 0, closing: 0, idle: new Map() }
     populations.set(options.clock, this.#population)
     this.#sweep = makeAlarm(options.clock, (nowMillis) => this.#closeIdle(nowMillis))
   }
@@ -149,6 +150,7 @@ export class EntityTable<Handlers> {
     if (entity.state === "live") this.#gauge?.modifyUnsafe(-1, this.#options.services)
     entity.state = "closing"
     this.#population.count--
+    this.#population.closing++
     this.use(entity)
     for (const stop of entity.stoppable ?? []) stop()
     if (entity.users > 1) this.#watch(entity, hangMillis, "an entity cannot close, because a handler has not ended")
@@ -176,6 +178,8 @@ export class EntityTable<Handlers> {
   #makeRoom(): boolean {
     const population = this.#population
     const { limit } = this.#options
+    // Slow finalizers keep their entities in memory.
+    if (population.count + population.closing >= 2 * limit) return false
     if (population.count < limit) return true
     // Several at once, because finding the first entry of a `Map` passes all that were deleted before it.
     const wanted = Math.max(limit - 1 - Math.floor(limit / 1000), population.count - 1000)
@@ -196,7 +200,7 @@ export class EntityTable<Handlers> {
   #wait(start: Start<Handlers>, asked: ShardQuestion<unknown>, run: HandlerRun, countWaiting?: CountWaiting): Abort {
     const { key } = asked
     if (this.#isClosed || !(this.#entities.has(key) || this.#makeRoom())) {
-      const detail = `its owner has ${this.#options.limit} entities, and none of them is idle`
+      const detail = `its owner has ${this.#options.limit} entities, and cannot close one now`
       run.end(this.#isClosed ? notMine : { _tag: "NotRun", code: "overloaded", detail })
       return () => undefined
     }
@@ -328,6 +332,7 @@ export class EntityTable<Handlers> {
   }
 
   #remove({ held, key, waiting, watch }: Entity<Handlers>): void {
+    this.#population.closing--
     watch?.clear()
     held.isHeld = false
     const [first] = waiting ?? []

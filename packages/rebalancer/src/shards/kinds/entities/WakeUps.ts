@@ -14,6 +14,9 @@ export const horizonMillis = 600_000
 
 const runningMax = 8
 
+/** Alarms that hang again and again must leave places for the others. */
+const retriesMax = 4
+
 /** The pause after a failure doubles with each failure in a row. */
 export const pauseMillis = (failures: number): number => Math.min(1000 * 2 ** (failures - 1), 60_000)
 
@@ -48,6 +51,9 @@ export class WakeUps {
   )
   readonly #timer: Alarm
   #running = 0
+  #retrying = 0
+  /** Retries that are due, and wait for one of their places. */
+  readonly #retries: Array<WakeUp> = []
   #isStopped = false
 
   constructor(clock: Clock.Clock, wake: Wake) {
@@ -112,10 +118,16 @@ export class WakeUps {
   }
 
   #start(wakeUp: WakeUp): void {
+    const retries = wakeUp.failures > 0 ? 1 : 0
+    if (this.#retrying + retries > retriesMax) return void this.#retries.push(wakeUp)
     wakeUp.isFixed = true
     this.#running++
+    this.#retrying += retries
     this.#wake(wakeUp.key, wakeUp.isLoaded, (result) => {
       this.#running--
+      this.#retrying -= retries
+      const waiting = retries > 0 ? this.#retries.shift() : undefined
+      if (waiting !== undefined) this.#move(waiting, waiting.atMillis)
       if (result === "failed")
         this.#move(wakeUp, this.#clock.currentTimeMillisUnsafe() + pauseMillis(++wakeUp.failures))
       else {
