@@ -35,7 +35,6 @@ export default {
         "test/support/*.program.ts"
       ],
       project: ["page/**/*.{ts,tsx}", "src/**/*.ts", "test/**/*.ts"],
-      ignoreDependencies: ["postject"],
       ignoreBinaries: [
         "bwrap",
         "chattr",

@@ -3,14 +3,14 @@
 #   docker build --file deploy/Dockerfile --tag coterie:local .
 #   docker build --file deploy/Dockerfile --target tenants --tag tenants:local .
 
-FROM node:24-slim AS packed
+FROM node:26-slim AS packed
 WORKDIR /source
 COPY . .
 RUN npm ci && npm run build -- --exclude '@coterie/tools-*'
 RUN mkdir /packed && npm pack --include-workspace-root --workspace packages --pack-destination /packed
 
 # examples/tenants.ts, as a pattern for a program of your own.
-FROM node:24-slim AS tenants
+FROM node:26-slim AS tenants
 WORKDIR /app
 COPY --from=packed /packed/coterie-membership-*.tgz /packed/coterie-election-*.tgz /packed/coterie-rebalancer-*.tgz ./
 # No cache of npm stays in the image.
@@ -23,7 +23,7 @@ USER 1000:1000
 ENTRYPOINT ["node", "/app/tenants.ts"]
 
 # The agent and the command line.
-FROM node:24-slim AS agent
+FROM node:26-slim AS agent
 WORKDIR /app
 COPY --from=packed /packed/coterie-[0-9]*.tgz ./
 ARG npm_config_cache=/app/.npm

@@ -42,7 +42,7 @@ const diskOf = (node: string) => {
   if (!fs.existsSync(node) || fs.statSync(node).dev === fs.statSync(".").dev) return undefined
   return async () => {
     const { bavail, blocks, bsize, frsize } = await fs.promises.statfs(node)
-    const blockBytes = frsize || bsize // Node 22 has no frsize
+    const blockBytes = frsize || bsize // Node 26.0 has no frsize
     return { totalBytes: blocks * blockBytes, freeBytes: bavail * blockBytes }
   }
 }

@@ -25,7 +25,7 @@ jobs:
           fetch-depth: 0 # nx compares with the base branch
       - uses: actions/setup-node@v4
         with:
-          node-version: 24
+          node-version: 26
           cache: npm
       - run: npm ci
       - run: npx nx affected -t typecheck lint test --base "origin/$GITHUB_BASE_REF"
@@ -37,7 +37,7 @@ jobs:
     timeout-minutes: 180
     # The engines come from Debian. The trials make network namespaces, which needs root and a privileged container.
     container:
-      image: node:24-bookworm
+      image: node:26-bookworm
       options: --privileged --init
     steps:
       - uses: actions/checkout@v4

@@ -5,7 +5,6 @@
  */
 import { execFileSync } from "node:child_process"
 import * as fs from "node:fs"
-import { createRequire } from "node:module"
 import { join, relative, resolve } from "node:path"
 
 import { build } from "rolldown"
@@ -13,9 +12,6 @@ import { build } from "rolldown"
 import program, { output } from "./rolldown.config.ts"
 
 const root = import.meta.dirname
-
-/** Node looks for this text in its own file, to learn whether it contains a program. */
-const fuse = "NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2"
 
 /** Writes the installed program's files, and those that `src/executable` needs besides. */
 const bundle = async (dir: string): Promise<void> => {
@@ -43,15 +39,16 @@ const bundle = async (dir: string): Promise<void> => {
   fs.copyFileSync(join(root, "package.json"), join(dir, "package.json"))
 }
 
-/** Has Node pack the files of `dir` into the blob that it reads at its start. */
-const pack = (dir: string): string => {
+/** Writes a copy of Node that contains the files of `dir`. It replaces `file` as a whole, which may be running. */
+const pack = (dir: string, file: string): void => {
+  const draft = `${file}.${process.pid}`
   const files = fs
     .readdirSync(dir, { recursive: true, withFileTypes: true })
     .filter((entry) => entry.isFile())
     .map(({ name, parentPath }) => relative(dir, join(parentPath, name)))
   const config = {
     main: "start.cjs",
-    output: "blob",
+    output: draft,
     assets: Object.fromEntries(files.toSorted().map((file) => [file, file])),
     // No `--disable-sigusr1`: it leaves the signal blocked, and `lead` must pass it on.
     // NODE_OPTIONS is meant for the host's other programs, such as the command of `lead`. With "cli", Node would take `--node-options` from that command.
@@ -59,34 +56,17 @@ const pack = (dir: string): string => {
     disableExperimentalSEAWarning: true
   }
   fs.writeFileSync(join(dir, "sea.json"), JSON.stringify(config))
-  execFileSync(process.execPath, ["--experimental-sea-config", "sea.json"], { cwd: dir, stdio: "pipe" })
-  return join(dir, config.output)
-}
-
-/**
- * Writes a copy of Node that contains the blob. The file is replaced as a whole, because an earlier build may be
- * running.
- */
-const inject = (blob: string, file: string): void => {
-  const draft = `${file}.${process.pid}`
-  const postject = createRequire(import.meta.url).resolve("postject/dist/cli.js")
   try {
-    fs.copyFileSync(process.execPath, draft)
-    fs.chmodSync(draft, 0o755)
-    // Its warnings about section names are harmless; a failure still shows them.
-    execFileSync(process.execPath, [postject, draft, "NODE_SEA_BLOB", blob, "--sentinel-fuse", fuse], {
-      stdio: "pipe"
-    })
+    execFileSync(process.execPath, ["--build-sea", "sea.json"], { cwd: dir, stdio: "pipe" })
     fs.renameSync(draft, file)
   } finally {
     fs.rmSync(draft, { force: true })
   }
 }
 
-// An older Node ignores settings of the blob that it does not know.
-if (process.platform !== "linux" || !("getAssetKeys" in process.getBuiltinModule("node:sea"))) {
+if (process.platform !== "linux" || Number.parseInt(process.versions.node) < 26) {
   process.stderr.write(
-    `the executable is built on Linux with Node 24.8 or later; this is ${process.platform} with Node ${process.versions.node}\n`
+    `the executable is built on Linux with Node 26 or later; this is ${process.platform} with Node ${process.versions.node}\n`
   )
   process.exit(1)
 }
@@ -98,7 +78,7 @@ fs.mkdirSync(join(root, ".cache"), { recursive: true })
 const files = fs.mkdtempSync(join(root, ".cache/executable-"))
 try {
   await bundle(files)
-  inject(pack(files), join(folder, "coterie"))
+  pack(files, join(folder, "coterie"))
   process.stdout.write(`${join(folder, "coterie")}\n`)
 } finally {
   fs.rmSync(files, { recursive: true })

@@ -72,8 +72,7 @@ const builtPages: Plugin = {
 
 const sources = {
   platform: "node",
-  // The oldest Node that is supported cannot parse `await using`.
-  transform: { target: "node22.19" },
+  transform: { target: "node26" },
   // Rolldown adds "import" or "require" for each import. Listed here, "import" would give the `require` of `pg` an ES module.
   resolve: { conditionNames: ["@coterie/source", "node", "default"] }
 } satisfies InputOptions

@@ -14,7 +14,7 @@ if (process.pid === 1) {
   process.on("SIGINT", () => process.listenerCount("SIGINT") === 1 && process.exit(130))
 }
 
-const needed = "22.19"
+const needed = "26.0"
 const { node: running } = process.versions
 // Not `localeCompare`: loading its tables takes 10 ms.
 const [major = 0, minor = 0] = running.split(".").map(Number)

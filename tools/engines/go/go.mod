@@ -1,7 +1,7 @@
 // The engines that come as Go modules, pinned: `go install tool` builds them.
 module coterie.invalid/engines
 
-go 1.26.0
+go 1.27.0
 
 // rqlite builds only with the replacements of its own go.mod (copied from v8.43.4):
 // `go install github.com/rqlite/rqlite/v8/cmd/rqlited@v8.43.4` refuses for that reason.

@@ -29,8 +29,8 @@ export const run = (command: string, args: ReadonlyArray<string>, cwd: string): 
 
 /** Those of a strict project. The compiler and Node's types are ours: they are large, and any version does. */
 const compilerOptions = {
-  target: "ES2024",
-  lib: ["ES2024", "ESNext.Disposable"],
+  target: "ES2025",
+  lib: ["ES2025", "ESNext.Disposable"],
   module: "NodeNext",
   types: ["node"],
   typeRoots: [join(root, "node_modules/@types")],

@@ -47,7 +47,7 @@ export const emitLibrary = async (folder: string, dir: string): Promise<void> =>
     tsconfig: join(cwd, "tsconfig.src.json"),
     platform: "node",
     // Syntax that this Node lacks, such as `await using`, would import a helper that users do not have. A test finds that.
-    transform: { target: "node22.19" },
+    transform: { target: "node26" },
     external: (id) => !id.startsWith(".") && !isAbsolute(id),
     // An import of nothing but types then loads no module.
     treeshake: { moduleSideEffects: false },

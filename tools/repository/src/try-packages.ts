@@ -124,9 +124,6 @@ const install = (packages: ReadonlyArray<string>, effect: string, files: Readonl
   return existsSync(folder) ? folder : installInto(folder, dependenciesOf(packages, effect, files))
 }
 
-/** Node 22 prints this in every program that uses `node:sqlite`. */
-const sqliteNotice = /^\(node:\d+\) ExperimentalWarning: SQLite .*\n\(Use .*\n/
-
 /**
  * Runs what the READMEs of these packages show, and the agent's own trial; a program that warns or complains is a
  * failure.
@@ -143,7 +140,7 @@ const runExamples = (packages: ReadonlyArray<string>, folder: string, node = pro
   ])
   for (const program of compile(folder, sources)) {
     const { stderr, stdout } = run(node, [program], folder)
-    if (stdout === "" || stderr.replace(sqliteNotice, "") !== "")
+    if (stdout === "" || stderr !== "")
       throw new Error(`an example in ${folder} wrote: ${stdout}${stderr}`)
   }
 }
@@ -158,7 +155,7 @@ const installTools = () => {
   if (node === undefined) throw new Error("Node's package for this platform is not installed")
   const folder = installInto(join(home, "tools"), {
     supported: `npm:${node}@${oldestNode}.0`,
-    unsupported: `npm:${node}@20`,
+    unsupported: `npm:${node}@24`,
     bun: `npm:@oven/bun-${process.platform}-${process.arch.replace("arm64", "aarch64")}@1.5.0`,
     esbuild: "0.28.2",
     pnpm: pnpmVersion
@@ -312,8 +309,8 @@ const tryProgram = async (file: string, { supported, unsupported }: Tools): Prom
   console.log(`the program's ${files.length} files parse on Node ${oldestNode}`)
   const refused = spawnSync(unsupported, [bin, "--version"], { encoding: "utf8" })
   if (refused.status !== 1 || !refused.stderr.startsWith(`coterie: needs Node ${oldestNode} or later`))
-    throw new Error(`on Node 20: ${refused.stdout}${refused.stderr}`)
-  console.log(`on Node 20: ${refused.stderr.trim()}`)
+    throw new Error(`on Node 24: ${refused.stdout}${refused.stderr}`)
+  console.log(`on Node 24: ${refused.stderr.trim()}`)
   console.log(`coterie --help: median ${timeHelp(bin).toFixed(0)} ms of 11 (the bar is ${helpBudgetMillis} ms)`)
 }
 

@@ -1,5 +1,5 @@
 /**
- * `deploy/Dockerfile` and the README's commands, on a stand-in for `node:24-slim`: a minimal Debian with Node and npm.
+ * `deploy/Dockerfile` and the README's commands, on a stand-in for `node:26-slim`: a minimal Debian with Node and npm.
  * With chroot isolation, buildah needs no daemon, no container runtime and no registry of images.
  */
 import { execFile, spawn, spawnSync } from "node:child_process"
@@ -19,7 +19,7 @@ const suite = "images"
 const canBuild =
   requireCapability("root", suite).available && requireCommands(["buildah", "debootstrap"], suite).available
 
-const base = "docker.io/library/node:24-slim"
+const base = "docker.io/library/node:26-slim"
 const minutes = 60_000
 let home: string
 

@@ -11,7 +11,7 @@ import { checkOptions, duration, timeProblem } from "@coterie/membership/interna
 import { Effect, Predicate, Schema, type Scope, Semaphore } from "effect"
 
 import { createLeaseTable, leaseTable } from "../stores/leaseSql.ts"
-import { attempt, numbered, openDatabase } from "../stores/sqlite/sqliteFile.ts"
+import { attempt, openDatabase } from "../stores/sqlite/sqliteFile.ts"
 import type { FencedResource } from "./fenced.ts"
 import { createFence, createFenceTable, ElectionName, FenceFailed, makeSqlFence, transactionEnded } from "./sqlFence.ts"
 
@@ -64,14 +64,14 @@ export const sqliteFence = Effect.fn("sqliteFence")(function* (
     (open) => Effect.sync(() => open.close())
   )
   const { parameters, sql } = createFence(table, election)
-  yield* run(() => database.prepare(sql).run(numbered(parameters)))
+  yield* run(() => database.prepare(sql).run(...parameters))
   const guarded = insideTransaction(database, database)
 
   const { connection, fence } = makeSqlFence<DatabaseSync>({
     resource: path,
     election,
     table,
-    highest: (open) => run(() => Number(open.prepare(selectHighest).get(numbered([election]))?.["highest"] ?? 0)),
+    highest: (open) => run(() => Number(open.prepare(selectHighest).get(election)?.["highest"] ?? 0)),
     transact: (write) =>
       Effect.acquireUseRelease(
         run(() => use(() => database.exec("BEGIN IMMEDIATE"))),
@@ -82,7 +82,7 @@ export const sqliteFence = Effect.fn("sqliteFence")(function* (
           ),
         () => Effect.sync(() => (database.isOpen && database.isTransaction ? database.exec("ROLLBACK") : undefined))
       ).pipe(turn.withPermits(1)),
-    run: (open, { parameters, sql }) => run(() => open.prepare(sql).run(numbered(parameters)))
+    run: (open, { parameters, sql }) => run(() => open.prepare(sql).run(...parameters))
   })
   return {
     ...fence,

@@ -2,7 +2,7 @@
 // compiled once.
 module coterie.invalid/engines/oldest
 
-go 1.26.0
+go 1.27.0
 
 tool github.com/nats-io/nats-server/v2
 

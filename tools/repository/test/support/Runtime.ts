@@ -48,7 +48,7 @@ export const installDeno = (home: string): Runtime => ({
   environment: { DENO_DIR: join(home, "deno"), DENO_NO_UPDATE_CHECK: "1" }
 })
 
-/** Node 22, because Node 24 reserves memory in a way that Debian's Wine 8 lacks. */
+/** Older than the packages ask for, because later versions of Node reserve memory in a way that Debian's Wine 8 lacks. */
 export const installWindows = (home: string): Runtime => {
   const environment = { WINEPREFIX: join(home, "wine"), WINEDEBUG: "-all" }
   spawnSync("wine", ["winecfg", "-v", "win10"], { env: { ...process.env, ...environment }, stdio: "ignore" })

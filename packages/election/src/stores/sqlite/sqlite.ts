@@ -12,7 +12,7 @@ import { LeaseStore, type LeaseStoreError } from "../LeaseStore.ts"
 import { ReadOnly } from "../readOnly.ts"
 import { makeSqlLeaseStore } from "../sqlLeaseStore.ts"
 import { makeStoreCall } from "../storeCall.ts"
-import { attempt, numbered, openDatabase } from "./sqliteFile.ts"
+import { attempt, openDatabase } from "./sqliteFile.ts"
 
 export { leaseGuard } from "../leaseSql.ts"
 
@@ -54,10 +54,10 @@ const make = Effect.fnUntraced(function* ({ path, timeout }: typeof SqliteLeaseO
     // Each statement has the deadline itself, and says what it waited for.
     timeout: Duration.infinity,
     table: Effect.succeed(leaseTable),
-    find: ({ parameters, sql }) => run(() => database.prepare(sql).get(numbered(parameters))),
+    find: ({ parameters, sql }) => run(() => database.prepare(sql).get(...parameters)),
     change: ({ statement }) => {
       const { parameters, sql } = statement()
-      return run(() => Number(database.prepare(sql).run(numbered(parameters)).changes) === 1)
+      return run(() => Number(database.prepare(sql).run(...parameters).changes) === 1)
     }
   })
 })

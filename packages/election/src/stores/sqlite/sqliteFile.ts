@@ -6,7 +6,6 @@ import { pathToFileURL } from "node:url"
 import { Data, Duration, Effect, Schedule } from "effect"
 
 import { ProtocolViolation, TimedOut, Unavailable } from "../../ConsensusGroups.ts"
-import type { SqlStatement, SqlValue } from "../leaseSql.ts"
 import { guardFile, refuseOtherDriver, type SqliteFile, unguarded } from "./otherDriver.ts"
 
 /**
@@ -44,13 +43,6 @@ export const openDatabase = (path: string, createTables: string | undefined): Sq
  */
 const leavingNoTrace = (path: string): string | URL =>
   existsSync(path) && !existsSync(`${realpathSync(path)}-wal`) ? new URL("?immutable=1", pathToFileURL(path)) : path
-
-/**
- * The parameters of a statement by their names `?1`, `?2`. Node 22.19 and 24.6 cannot bind numbered parameters by
- * position.
- */
-export const numbered = (parameters: SqlStatement["parameters"]): Record<string, SqlValue> =>
-  Object.fromEntries(parameters.map((value, index) => [`?${index + 1}`, value]))
 
 /** Runs a statement; while the database is busy, again and again until `timeout`. */
 export const attempt = <A>(

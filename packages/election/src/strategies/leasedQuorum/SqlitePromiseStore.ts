@@ -34,7 +34,7 @@ const Options = Schema.Struct({ path: Schema.NonEmptyString, node: Schema.String
 const make = Effect.fnUntraced(function* ({ node, path }: typeof Options.Type) {
   const attempt = <A>(operation: "load" | "save", run: () => A) =>
     Effect.try({ try: run, catch: (cause) => new PromiseStoreFailed({ operation, location: path, cause }) })
-  // Node 22 warns when SQLite is loaded: only those who use it should read that.
+  // Only those who use SQLite should pay for loading it.
   const sqlite = yield* Effect.promise(() => import("node:sqlite"))
   const { guardFile, refuseOtherDriver } = yield* Effect.promise(() => import("../../stores/sqlite/otherDriver.ts"))
   yield* attempt("load", () => refuseOtherDriver(path))

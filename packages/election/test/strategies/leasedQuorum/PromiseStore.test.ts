@@ -157,7 +157,7 @@ describe("SqlitePromiseStore", () => {
   )
 })
 
-it("SQLite, of which Node 22 warns, is not loaded by those who only import the package", () => {
+it("SQLite is not loaded by those who only import the package", () => {
   const program = 'await import("@coterie/election"); console.log(process.moduleLoadList.join())'
   const loaded = execFileSync(
     process.execPath,

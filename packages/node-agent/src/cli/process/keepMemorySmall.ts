@@ -7,8 +7,8 @@ export const keepMemorySmall = (): void => {
   setFlagsFromString("--semi-space-growth-factor=1")
   // The small heap alone would have a full collection every minute, which is a seventh of the processor time at rest.
   setFlagsFromString("--heap-growing-percent=30")
-  // The top compiler takes 6 MB. From Node 24 on, the middle one is there to optimize hot code.
-  if (Number.parseInt(process.versions.node) >= 24) setFlagsFromString("--no-turbofan")
+  // The top compiler takes 6 MB. The middle one is still there to optimize hot code.
+  setFlagsFromString("--no-turbofan")
   // With a heap that may not grow, a compiler thread waits for a collection while the exit waits for that thread (nodejs/node#54918).
   process.once("exit", () => setFlagsFromString("--no-optimize-for-size"))
 }

@@ -30,7 +30,7 @@ class FileReader extends RandomAccessReader {
 const unpaddedSize = async (file: string): Promise<number> => {
   const start = Math.max(0, (await stat(file)).size - 2 ** 17)
   const tail = await buffer(createReadStream(file, { start }))
-  const record = tail.lastIndexOf("504b0506", undefined, "hex")
+  const record = tail.lastIndexOf("504b0506", "hex")
   return start + (record < 0 ? tail.length : record + 22 + tail.readUInt16LE(record + 20))
 }
 

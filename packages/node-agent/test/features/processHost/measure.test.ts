@@ -12,7 +12,7 @@ afterEach(() => {
 
 it.each([
   ["frsize, which is less than bsize on virtiofs", { bsize: 1_048_576, frsize: 4096 }],
-  ["bsize on Node 22, which has no frsize", { bsize: 4096 }]
+  ["bsize on Node 26.0, which has no frsize", { bsize: 4096 }]
 ])("counts a disk's blocks in %s", async (_, sizes) => {
   vi.spyOn(fs, "statfs").mockResolvedValue({ blocks: 100, bfree: 30, bavail: 25, files: 0, ffree: 0, ...sizes })
   syncBuiltinESMExports()

@@ -80,7 +80,7 @@ export const runningHandler = new AsyncLocalStorage<Pick<HandlerRun, "held" | "o
 /**
  * A handler that may return a promise. Aborting it fires its `signal`.
  *
- * On Node 22, the first use of an `AsyncLocalStorage` makes every `await` of the process almost three times as slow. So
+ * Entering an `AsyncLocalStorage` costs time in every call. So
  * a handler enters `runningHandler` only if it holds a key, if a shard has called it, or if `makesCalls` says that the
  * shards of its kind have made a call.
  */

@@ -1,5 +1,5 @@
 /** Tells the forwarded requests of a client's connection when that client half-closes it, and when it closes. */
-import type { Socket } from "node:net"
+import type { Server, Socket } from "node:net"
 
 /** One forwarded request. */
 export interface ClientWatcher {
@@ -32,8 +32,8 @@ const listenTo = (client: Socket): Set<ClientWatcher> => {
  * owner. The owner's server must decide that. Node's only switch is on the whole server, so it is set just while the
  * server's own listener runs.
  */
-const keepHalfOpen = (client: Socket & { server?: { httpAllowHalfOpen?: boolean } }, isWanted: () => boolean): void => {
-  const { server } = client
+const keepHalfOpen = (client: Socket, isWanted: () => boolean): void => {
+  const server: (Server & { httpAllowHalfOpen?: boolean }) | null | undefined = client.server
   if (server?.httpAllowHalfOpen !== false) return
   client.prependOnceListener("end", () => (server.httpAllowHalfOpen = isWanted()))
   client.once("end", () => (server.httpAllowHalfOpen = false))

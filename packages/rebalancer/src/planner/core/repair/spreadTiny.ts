@@ -9,6 +9,7 @@
  * neighbouring ids, so the tiny shards around those that lack a copy count as placed already. Counting all tiny shards
  * would send the whole topic to a node that has just joined.
  */
+import { mayHold } from "../model/rules.ts"
 import { firstLoadOf, fullness, type Layout, missingCopies } from "../model/layout.ts"
 import { type bestHome, randomBelow } from "../model/search.ts"
 
@@ -60,7 +61,7 @@ export const makeTinySpread = (layout: Layout): TinySpread => {
     layout.held[one]! - layout.held[other]!
   return {
     count,
-    bestHome: (search, row, samples, allows) => {
+    bestHome: (search, row, samples, allows = mayHold) => {
       const tries = Math.min(nodes, samples)
       let best = -1
       for (let index = 0; index < tries; index++) {
