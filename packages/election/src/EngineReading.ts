@@ -218,7 +218,8 @@ export const Finding = Schema.Struct({
    *
    * - `copy`: the replicas on `members` cannot stand in for others: they differ, are damaged, or would fail as the
    *   leader.
-   * - `link`: the first of `members` has no connection to the rest of them, or if it stands alone, to some other member.
+   * - `link`: the first of `members` has no connection to the rest of them, or if it stands alone, to some other
+   *   member.
    * - `view`: the reading shows only part of the cluster. Unreachable `members` may well be running, and have a quorum.
    */
   impairs: Schema.optional(Schema.Literals(["copy", "link", "view"])),

@@ -1,8 +1,8 @@
 /**
  * Tries every package as a new user gets it, from the files that npm would publish. Run after a build.
  *
- * - Each alone with the newest `effect` that it allows, and all with the oldest: types, the README's example, the API of
- *   an embedded agent.
+ * - Each alone with the newest `effect` that it allows, and all with the oldest: types, the README's example, the API
+ *   of an embedded agent.
  * - The declarations of every export, without `skipLibCheck`.
  * - `lead` and `runShards` in one file of esbuild, and on Bun; a custom agent in one file too.
  * - A CommonJS application with Jest, `signal-exit` and ioredis 5.
@@ -140,8 +140,7 @@ const runExamples = (packages: ReadonlyArray<string>, folder: string, node = pro
   ])
   for (const program of compile(folder, sources)) {
     const { stderr, stdout } = run(node, [program], folder)
-    if (stdout === "" || stderr !== "")
-      throw new Error(`an example in ${folder} wrote: ${stdout}${stderr}`)
+    if (stdout === "" || stderr !== "") throw new Error(`an example in ${folder} wrote: ${stdout}${stderr}`)
   }
 }
 

@@ -12,12 +12,12 @@
  *
  * What must hold:
  *
- * - The order is stored before the process is touched, but a stop ends the process even if the disk fails. Polls, starts,
- *   stops and foundings take turns, so no poll undoes one that is half done.
- * - A replica that has held data never starts on an empty directory or a stale copy (`requireData`). It would be a voter
- *   that has forgotten writes which it acknowledged. It is reported as broken instead.
- * - A process that exits within 30 s has failed to start. The pause before the next start doubles, up to a minute. After
- *   five failures in a row the replica is reported as broken, but the starts continue, because the cause may pass
+ * - The order is stored before the process is touched, but a stop ends the process even if the disk fails. Polls,
+ *   starts, stops and foundings take turns, so no poll undoes one that is half done.
+ * - A replica that has held data never starts on an empty directory or a stale copy (`requireData`). It would be a
+ *   voter that has forgotten writes which it acknowledged. It is reported as broken instead.
+ * - A process that exits within 30 s has failed to start. The pause before the next start doubles, up to a minute.
+ *   After five failures in a row the replica is reported as broken, but the starts continue, because the cause may pass
  *   (`core/restarts.ts`).
  * - A stop for a full disk, a suspension or a tenant's limit is no failure. The replica stays enabled, and starts when
  *   the hold ends (`watchHolds.ts`).

@@ -80,9 +80,8 @@ export const runningHandler = new AsyncLocalStorage<Pick<HandlerRun, "held" | "o
 /**
  * A handler that may return a promise. Aborting it fires its `signal`.
  *
- * Entering an `AsyncLocalStorage` costs time in every call. So
- * a handler enters `runningHandler` only if it holds a key, if a shard has called it, or if `makesCalls` says that the
- * shards of its kind have made a call.
+ * Entering an `AsyncLocalStorage` costs time in every call. So a handler enters `runningHandler` only if it holds a
+ * key, if a shard has called it, or if `makesCalls` says that the shards of its kind have made a call.
  */
 export const promiseHandler =
   <Question>(handle: (call: ShardCall<Question>) => unknown, makesCalls: () => boolean): Handler =>

@@ -5,8 +5,8 @@
  *
  * - A cluster that is made for one kind, as by `runShards`, keeps the note `shards` beside its lease. So it needs no
  *   second Lease in Kubernetes, and it starts while the store is down.
- * - Any other cluster keeps the record `CLUSTER.shards.KIND`. A note would not do: only the leader may write one, and the
- *   leader need not have the kind.
+ * - Any other cluster keeps the record `CLUSTER.shards.KIND`. A note would not do: only the leader may write one, and
+ *   the leader need not have the kind.
  */
 import { Election, LeaderLease, type LeaseStore, type LeaseStoreError } from "@coterie/election"
 import { changeStateFile, readStateFile } from "@coterie/election/internal/stateFile"

@@ -171,7 +171,7 @@ describe("a stream", () => {
       const crashed = []
       while (reading.pollUnsafe() === undefined && crashed.length < owners.length) {
         yield* cluster.advance("1 second")
-        for (const node of yield* Queue.clear(dying)) yield* ((crashed.push(node), cluster.crash(node)))
+        for (const node of yield* Queue.clear(dying)) yield* (crashed.push(node), cluster.crash(node))
       }
       assert.lengthOf(crashed, 3)
       assert.deepInclude(reading.pollUnsafe().value, { outcome: "unknown", code: "ownerLost" })

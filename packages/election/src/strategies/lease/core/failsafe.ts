@@ -7,8 +7,8 @@
  *
  * - It lists the follower. The listing covers the states of the lease that the follower reads within one `ttl` of its
  *   request.
- * - It binds the follower, which takes nothing over for one `ttl`. The next request confirms that, and the leader counts
- *   on it.
+ * - It binds the follower, which takes nothing over for one `ttl`. The next request confirms that, and the leader
+ *   counts on it.
  *
  * So the list is never stored. The leader drops an unreachable follower only once the store has confirmed a renewal
  * that is newer than any state which the listing covers: a takeover compares that state, and fails. `cover.ts` has the

@@ -4,10 +4,10 @@
  * Suppose that a leads with b's vote, and is cut off. b and c restart without their files. If they voted at once, they
  * would elect a second leader beside a. So such a voter waits until one of these holds:
  *
- * 1. Every other voter has had no promise at some moment since this one started. Then none of them leads with a vote that
- *    this one has forgotten, and it votes at once. So a cluster's first election needs all of its voters.
- * 2. A voter with the same settings has a promise, and does not doubt its list (`changedList.ts`). The cluster exists, and
- *    this one waits as after any restart. If that voter last voted under a longer lease, this one waits out that
+ * 1. Every other voter has had no promise at some moment since this one started. Then none of them leads with a vote
+ *    that this one has forgotten, and it votes at once. So a cluster's first election needs all of its voters.
+ * 2. A voter with the same settings has a promise, and does not doubt its list (`changedList.ts`). The cluster exists,
+ *    and this one waits as after any restart. If that voter last voted under a longer lease, this one waits out that
  *    lease.
  *
  * A sitting leader gets the vote at once, so that a new voter does not interrupt its term: while its lease runs, no

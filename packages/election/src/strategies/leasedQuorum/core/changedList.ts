@@ -5,8 +5,8 @@
  * list, but a's old file allows it, and a and the new e would elect a second leader. So such a voter waits until one of
  * these holds:
  *
- * 1. A majority of its earlier list runs that list or the new one. A list in between could have elected only with the vote
- *    of one of them.
+ * 1. A majority of its earlier list runs that list or the new one. A list in between could have elected only with the
+ *    vote of one of them.
  * 2. Every voter runs the new list, so none has refused it.
  * 3. A voter of the new list has a promise and no such doubt, or a sitting leader asks for the vote.
  */

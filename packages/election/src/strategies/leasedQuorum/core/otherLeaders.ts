@@ -10,14 +10,14 @@
  * holds, bids for, or has voted for. Voters report their votes because a leader may be out of earshot: a does not list
  * d, and learns from c that d leads.
  *
- * 1. While a claim with clashing settings lasts, a node neither bids nor votes for a new leader. In the example, c waits
- *    for a.
- * 2. A candidate waits for the responses of live members whose settings clash, until its bid times out. If a and d bid at
- *    once, c hears one of them first. It then either refuses d, or tells a of its vote for d.
+ * 1. While a claim with clashing settings lasts, a node neither bids nor votes for a new leader. In the example, c
+ *    waits for a.
+ * 2. A candidate waits for the responses of live members whose settings clash, until its bid times out. If a and d bid
+ *    at once, c hears one of them first. It then either refuses d, or tells a of its vote for d.
  * 3. If both sides have a leader, as after a network cut, a fixed order of the settings picks the one that stops. Its
  *    voters stop renewing too.
- * 4. No node waits for a lower version of the agents' list. Otherwise the voters that `recover-quorum` gave up could block
- *    the survivors.
+ * 4. No node waits for a lower version of the agents' list. Otherwise the voters that `recover-quorum` gave up could
+ *    block the survivors.
  *
  * Unlike a shared voter, these rules depend on messages that arrive. A majority of one list elects alone if none of its
  * nodes exchanges lease messages with the other leader.

@@ -4,15 +4,15 @@
  * 1. The leader stores the next list in its note. Nodes use a list only once the note has confirmed it, so each version
  *    means one list.
  * 2. A list differs from the one before by one voter, so their majorities overlap.
- * 3. Only a leader that won its term under a list may store the next one. A majority has that list by then, the leases of
- *    the list before have ended, and the note has been written again.
+ * 3. Only a leader that won its term under a list may store the next one. A majority has that list by then, the leases
+ *    of the list before have ended, and the note has been written again.
  * 4. Voters vote only for nodes with the same version of the list, and accept requests about the note only from such a
  *    leader.
  * 5. A vote belongs to a state directory. A voter that has lost its directory is removed, and added again as a new one.
- * 6. The first list names no directory for a voter that was unreachable. That vote stays with the founder: the directory
- *    that has voted for a leader of the configured list, and so holds all that the voter has promised. An empty
- *    directory cannot become a founder later, because the configured list elects nobody once a majority has left it.
- *    The next change names the founder's directory.
+ * 6. The first list names no directory for a voter that was unreachable. That vote stays with the founder: the
+ *    directory that has voted for a leader of the configured list, and so holds all that the voter has promised. An
+ *    empty directory cannot become a founder later, because the configured list elects nobody once a majority has left
+ *    it. The next change names the founder's directory.
  * 7. When a majority is lost for good, an operator may store a list of the survivors without a leader. Its version, and
  *    the promise of every voter under it, leap past all that the lost voters can reach. Until those hear of the list,
  *    they can still elect a leader among themselves.

@@ -10,8 +10,8 @@
  * A death is the one fact that is not taken on trust, because applications move data when they hear of it. For a member
  * that is alive or suspect here, it first counts as a suspicion, which the member can refute:
  *
- * - A death from a push/pull, or from a packet that waited during a long stall, may be hours old. After a partition, each
- *   side would otherwise adopt the other side's verdicts on its own healthy members. The member fails only if that
+ * - A death from a push/pull, or from a packet that waited during a long stall, may be hours old. After a partition,
+ *   each side would otherwise adopt the other side's verdicts on its own healthy members. The member fails only if that
  *   suspicion times out.
  * - A death from fresh gossip may come from a member that is nearly cut off. It is accepted once this node's own
  *   suspicion is old enough; `suspicion.ts` explains why.

@@ -19,8 +19,8 @@
  *   later leader sees the vacancy.
  * - The leader's timers survive the new term that each change begins, but not a time in which this agent did not lead.
  *   Only a voter that cannot write reports how long it has been failing.
- * - A spare may have to come from a zone that holds too many votes. That vote moves on once an agent in a better zone has
- *   been up for `replaceAfter`. All voters work then, so the new one is added first.
+ * - A spare may have to come from a zone that holds too many votes. That vote moves on once an agent in a better zone
+ *   has been up for `replaceAfter`. All voters work then, so the new one is added first.
  *
  * `core/nextVoteStep.ts` decides, and `candidacy.ts` is the part of the other agents.
  */

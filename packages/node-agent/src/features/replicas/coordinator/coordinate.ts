@@ -17,8 +17,8 @@
  * - A group has one step at a time (`busy`). A move counts against `movesPerNode` from its first step on, before any
  *   report shows it (`beginning`).
  * - Steps run beside the loop, so a group that hangs does not hold up the round.
- * - Each term starts with an empty memory (`core/TermMemory.ts`), so timers and backoffs start again. Only the times for
- *   which voters have been unreachable survive a new term of the same coordinator. If n3 was also a voter of the
+ * - Each term starts with an empty memory (`core/TermMemory.ts`), so timers and backoffs start again. Only the times
+ *   for which voters have been unreachable survive a new term of the same coordinator. If n3 was also a voter of the
  *   agents, they move its vote to a spare, which begins a new term just when the repairs are due. If those clocks
  *   started again then, every repair would wait for `replaceAfter` a second time.
  */

@@ -10,8 +10,8 @@
  * - The disk has kept a probe waiting for 3 s.
  * - The other voters say that the replica leads, and that it has committed nothing for a second. A busy disk can delay
  *   the probe and still serve the engine. The replica itself is not asked, since its status may hang with the disk.
- * - A majority of the voters responds, is not damaged, and has disks that are in time. If shared storage stalls, no other
- *   leader would do better.
+ * - A majority of the voters responds, is not damaged, and has disks that are in time. If shared storage stalls, no
+ *   other leader would do better.
  */
 import { Membership, PeerCall } from "@coterie/membership"
 import { nodeOfReplica } from "@coterie/rebalancer/replicas"

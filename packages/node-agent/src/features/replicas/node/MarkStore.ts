@@ -12,8 +12,8 @@
  * - `change` takes effect in this agent's memory at once. `share` writes the marks to its disk, and sends each living
  *   agent those that it has not confirmed yet. One disk is enough for success, and it need not be n2's.
  *   `health/watchDamage.ts` repeats `share` at each interval, which reaches the agents that were down.
- * - After a boot, an agent fetches the others' marks while its host still waits to start the replicas (`fenceEnded.ts`).
- *   That is how n2 gets its own mark back.
+ * - After a boot, an agent fetches the others' marks while its host still waits to start the replicas
+ *   (`fenceEnded.ts`). That is how n2 gets its own mark back.
  * - Each change raises the mark's `revision`. The higher revision wins, and a set mark wins a tie, so the order of the
  *   messages does not matter (`model/core/marks.ts`).
  * - Clearing a mark is a change too, and the cleared mark stays on record while there is room. If it were deleted while

@@ -9,12 +9,14 @@
  * So each node stores the ended ids (`EndedGroups.ts`), and gives them to any agent that asks. An id is never used
  * again, so one agent's word is enough, however old it is.
  *
- * - After a boot, the host restarts no replica by itself until every known agent has responded, or 10 s have passed. Then
- *   it restarts only replicas whose id has not ended. Here n3 responds, so the old replicas on n1 and n2 never start.
+ * - After a boot, the host restarts no replica by itself until every known agent has responded, or 10 s have passed.
+ *   Then it restarts only replicas whose id has not ended. Here n3 responds, so the old replicas on n1 and n2 never
+ *   start.
  * - The wait is bounded, because one dead agent must not keep every group down. So if n1 and n2 reach no agent that
  *   knows, their replicas do start, and may serve. The node keeps asking the agents that have not responded, and stops
  *   a replica as soon as it learns of its end.
- * - An agent that has been out of contact is asked again, because a partition hides a recovery just as a power cut does.
+ * - An agent that has been out of contact is asked again, because a partition hides a recovery just as a power cut
+ *   does.
  *
  * Fencing keeps the data. The one exception is a replica that was still joining a deleted group.
  * `processHost/startGate.ts` holds the starts back, and `deletions.ts` removes the replicas for which the registry has

@@ -12,8 +12,8 @@
  * 2. A recovery gives up if the group has regained its quorum meanwhile. A restore usually meets a working group, which
  *    would go on acknowledging writes that nobody will see. So it stops the old replicas, and gives up if a majority of
  *    the voters could still run (`core/oldVoters.ts`), unless the operator has said that they are gone.
- * 3. One write to the registry commits the copy's id and voids the old ones (`committing`). It fails if the group has been
- *    deleted or has got another id meanwhile.
+ * 3. One write to the registry commits the copy's id and voids the old ones (`committing`). It fails if the group has
+ *    been deleted or has got another id meanwhile.
  * 4. `settleCopy` tells the nodes what the registry says. After a commit, the copy becomes the group's first replica.
  *    Otherwise its node removes it, and the replicas that were stopped for it run again.
  *

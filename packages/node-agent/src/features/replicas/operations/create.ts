@@ -6,11 +6,11 @@
  * replica, and then stops responding. Waiting for n1 could take for ever. But if n2 simply began again and n1 returned,
  * two clusters would have the same name, and clients could write to both. These rules prevent that:
  *
- * - The registry gets the id and the first node (`founding`) before any node gets an order. So the next coordinator finds
- *   every attempt, and a repeated request starts nothing unless the attempt has stalled.
- * - No client is sent to the group before it is ready, which is when a majority of the wanted voters is first confirmed.
- *   The coordinator then clears `founding`, and the nodes store the number of replicas, which lets clients in. Until
- *   then, giving an attempt up loses no client's write.
+ * - The registry gets the id and the first node (`founding`) before any node gets an order. So the next coordinator
+ *   finds every attempt, and a repeated request starts nothing unless the attempt has stalled.
+ * - No client is sent to the group before it is ready, which is when a majority of the wanted voters is first
+ *   confirmed. The coordinator then clears `founding`, and the nodes store the number of replicas, which lets clients
+ *   in. Until then, giving an attempt up loses no client's write.
  * - Each attempt has its own id. The write that begins the attempt on n2 also leaves a tombstone for n1's id, so n1
  *   removes its replica when it returns. That tombstone is marked as abandoned, and spares a replica that has been
  *   ready: the registry may be out of date.

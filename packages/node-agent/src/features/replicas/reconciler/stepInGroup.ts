@@ -8,14 +8,14 @@
  *
  * 1. It reads the group, and `nextReplicaStep` of the rebalancer chooses a step. If the voters are not those that the
  *    coordinator has confirmed, it makes no change. `core/guards.ts` may also turn the step into a wait.
- * 2. A step that gives a vote or the leadership, removes a working voter, or deletes data relies on the members' data. An
- *    inspection loads the members, so it runs only then, or on request. It takes a while, so the agent reads and
+ * 2. A step that gives a vote or the leadership, removes a working voter, or deletes data relies on the members' data.
+ *    An inspection loads the members, so it runs only then, or on request. It takes a while, so the agent reads and
  *    chooses again. If the inspection fails, the step waits.
  * 3. It sends a change of members to the engine itself. Just before, it stores the coordinator's fencing token, which
  *    fails if this node has seen a later one.
- * 4. It returns an order for a host, such as a start or a deletion, to the coordinator. `takeStep.ts` checks the reading
- *    against the group's identity, applies the guards again, and sends the order. `node/hostCommands.ts` ignores an
- *    order that is out of date.
+ * 4. It returns an order for a host, such as a start or a deletion, to the coordinator. `takeStep.ts` checks the
+ *    reading against the group's identity, applies the guards again, and sends the order. `node/hostCommands.ts`
+ *    ignores an order that is out of date.
  *
  * A request without a token only reads, and says what the step would be. A call makes at most one change, and times out
  * before its caller does, so that it sends nothing after the coordinator has turned to another agent. No step relies on

@@ -1,3 +1,4 @@
+import { firstLoadOf, fullness, type Layout, missingCopies } from "../model/layout.ts"
 /**
  * Spreads the new copies of empty and tiny shards by their number, because their loads say nothing yet.
  *
@@ -10,7 +11,6 @@
  * would send the whole topic to a node that has just joined.
  */
 import { mayHold } from "../model/rules.ts"
-import { firstLoadOf, fullness, type Layout, missingCopies } from "../model/layout.ts"
 import { type bestHome, randomBelow } from "../model/search.ts"
 
 /** A shard is tiny if its copies have at most this part of the mean load, in every dimension. */

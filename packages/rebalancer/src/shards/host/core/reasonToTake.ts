@@ -11,13 +11,14 @@
  *    starting shard, whose calls have no label.
  * 2. `earlier`: the call's label comes no later than that of a running handler. So the earliest work in the cluster can
  *    always go on, and the shard still becomes idle, because it takes nothing later than what it has.
- * 3. `deadlock`: a handler may have waited too long for a call of this shard. That ends the deadlock in which earlier work
- *    waits in a key's queue behind later work.
- * 4. `deeper`: a call of this shard has waited 250 ms, and the new call is nested deeper than a running handler. With busy
- *    keys, case 3 alone would let in a backlog of new work each time, and that work would deadlock again. But whoever
- *    holds the key that a handler waits for usually calls deeper than that handler, so the shard can empty level by
- *    level. A handler taken this way does not count for case 2, which would let the backlog in. And this case applies
- *    only below the deepest handler that has run for 1 s, because slow handlers on several levels would add up.
+ * 3. `deadlock`: a handler may have waited too long for a call of this shard. That ends the deadlock in which earlier
+ *    work waits in a key's queue behind later work.
+ * 4. `deeper`: a call of this shard has waited 250 ms, and the new call is nested deeper than a running handler. With
+ *    busy keys, case 3 alone would let in a backlog of new work each time, and that work would deadlock again. But
+ *    whoever holds the key that a handler waits for usually calls deeper than that handler, so the shard can empty
+ *    level by level. A handler taken this way does not count for case 2, which would let the backlog in. And this case
+ *    applies only below the deepest handler that has run for 1 s, because slow handlers on several levels would add
+ *    up.
  *
  * Cases 1 and 3 also take calls that no handler needs, and each of those must end before the shard can move. In the
  * first second that costs little, so case 3 applies after 250 ms: a longer stall can flood the queues of busy keys.

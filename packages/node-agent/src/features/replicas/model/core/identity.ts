@@ -13,14 +13,14 @@
  * - A reading counts as the group only if it keeps a majority of the last link's voters. A reading of n1, n2 and n4
  *   becomes the next link, whoever made that change. A reading of n3 alone is refused. If the voters changed several
  *   times while no agent coordinated, the record of a member that has followed each change bridges the gap.
- * - A replica is quarantined if it has joined another id, or if its own list of voters has lost its majority in one jump,
- *   as n3's has. It gets no clients and keeps its data, and the group replaces it like a dead member. A replica that
- *   was merely away has an old list but no jump, and is not quarantined.
+ * - A replica is quarantined if it has joined another id, or if its own list of voters has lost its majority in one
+ *   jump, as n3's has. It gets no clients and keeps its data, and the group replaces it like a dead member. A replica
+ *   that was merely away has an old list but no jump, and is not quarantined.
  * - No replica joins a group's first id before a majority of the voters, or every voter that can, has stored it.
  *   Otherwise the next coordinator could miss the id and make another. A coordinator that finds such an id unjoined
  *   first renews it with its own token. An id from a creation, restore or recovery needs no such wait.
- * - Those three begin a new chain, and a node never goes back to an earlier chain or link (`isLater`). For a group in the
- *   registry, the registry says which id is current.
+ * - Those three begin a new chain, and a node never goes back to an earlier chain or link (`isLater`). For a group in
+ *   the registry, the registry says which id is current.
  *
  * `reconciler/core/confirm.ts` judges a reading, and `reconciler/core/assignments.ts` hands the links to the nodes.
  * `lifecycle/updateRecord.ts` notices a jump on the replica's own node, without a coordinator. `lifecycle/conflicts.ts`

@@ -11,11 +11,11 @@
  * - The group is missing. It is put back under its latest id that has been ready, if a majority of that id's last
  *   confirmed voters shows it. With the voters n1, n2 and n3, n1 alone is not enough: it may have been down while the
  *   group was deleted. The group then stays out of the registry, and n1 keeps its data.
- * - The registry has lost a committed change. Nodes store a change only after its commit, so one node is proof enough. An
- *   id that is known as deleted leaves the registry, as does an abandoned creation. An id that is known as voided, or
- *   that a later recovery supersedes, gives way to the latest id that has been ready. Settings with a higher `revision`
- *   replace the registry's. A creation that merely has no replica gives way to another id only if that id has a
- *   majority.
+ * - The registry has lost a committed change. Nodes store a change only after its commit, so one node is proof enough.
+ *   An id that is known as deleted leaves the registry, as does an abandoned creation. An id that is known as voided,
+ *   or that a later recovery supersedes, gives way to the latest id that has been ready. Settings with a higher
+ *   `revision` replace the registry's. A creation that merely has no replica gives way to another id only if that id
+ *   has a majority.
  *
  * Neither case revives an id that is known as deleted or voided. So before an id changes, `keepRegistry.ts` asks all
  * living agents which ids have ended. A replica on a decommissioned node is no witness for an id, because that node may

@@ -8,11 +8,11 @@
  *
  * - Suppose that a owns shard 7, and b is its standby (`placeStandbys.ts`). If a crashes, the shard still waits for a's
  *   lease to expire. It then goes to the host with the best copy, b, even if c is emptier (`chooseSuccessors.ts`).
- * - If the planner moves the shard from a to c, then c first loads it as a learner, and a is stopped only once c is warm.
- *   If c is not warm within `warmUp`, a drain proceeds with a cold start, and any other move is postponed
+ * - If the planner moves the shard from a to c, then c first loads it as a learner, and a is stopped only once c is
+ *   warm. If c is not warm within `warmUp`, a drain proceeds with a cold start, and any other move is postponed
  *   (`warmMoves.ts`).
- * - A new coordinator knows no copies. If it acted on the first reports, it would have c load what b already holds. So it
- *   places no standby and drops no copy until every living member has reported, or the old leases have expired
+ * - A new coordinator knows no copies. If it acted on the first reports, it would have c load what b already holds. So
+ *   it places no standby and drops no copy until every living member has reported, or the old leases have expired
  *   (`isInformed`).
  *
  * What must hold: a loaded copy is dropped only when the owner has loaded the shard and enough standbys are warm. No

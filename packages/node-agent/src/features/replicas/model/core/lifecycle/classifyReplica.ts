@@ -9,8 +9,8 @@
  * - Its removal is proven. The chain has recorded the removal, or the replica's node has recorded that a coordinator
  *   withdrew it. For a replica that has joined no id, it is enough that the group still has a majority of the voters
  *   that the replica lists.
- * - Nothing suggests that it has data which the group lacks. It does not form a working cluster with other strays, and it
- *   has seen no later term than the members. In the example, n3's term is later than that of the new cluster.
+ * - Nothing suggests that it has data which the group lacks. It does not form a working cluster with other strays, and
+ *   it has seen no later term than the members. In the example, n3's term is later than that of the new cluster.
  * - If it was cancelled before it ever joined, no group lists its address.
  *
  * If the stray's node has lost its records, its term and its last link are unknown, so the recorded removal suffices.

@@ -2,10 +2,10 @@
  * Says what has become of a replica's group. The host keeps the group's id with the replica's data (`spec.id`), and
  * only that id counts: a deleted group's name may belong to a new group by now. An id can end in three ways:
  *
- * - `deleted`: an operator has deleted the group. The registry keeps a tombstone until every node that may have a replica
- *   has removed it or has been decommissioned.
- * - `abandoned`: the coordinator has given up a creation that never became ready. That leaves a tombstone too. Only such
- *   an id can return to the registry, if its replicas show that it was ready after all.
+ * - `deleted`: an operator has deleted the group. The registry keeps a tombstone until every node that may have a
+ *   replica has removed it or has been decommissioned.
+ * - `abandoned`: the coordinator has given up a creation that never became ready. That leaves a tombstone too. Only
+ *   such an id can return to the registry, if its replicas show that it was ready after all.
  * - `voided`: a recovery or restore has given the group a new id. The old replicas stop, and keep their data.
  *
  * Each node also remembers the ended ids on its own disk, and passes them on to other agents (`node/fenceEnded.ts`). A

@@ -4,10 +4,10 @@
  *
  * These are all the ways in which a replica's data is deleted. Each has one function below.
  *
- * 1. **The coordinator orders it** (`proofByOrder`), because the replica is `Removed` or `Discarded`. An operator discards
- *    a replica, and so does the coordinator when it rebuilds a damaged voter.
- * 2. **The registry has a tombstone for its id** (`proofByTombstone`), because an operator has deleted the group, or the
- *    coordinator has abandoned its creation.
+ * 1. **The coordinator orders it** (`proofByOrder`), because the replica is `Removed` or `Discarded`. An operator
+ *    discards a replica, and so does the coordinator when it rebuilds a damaged voter.
+ * 2. **The registry has a tombstone for its id** (`proofByTombstone`), because an operator has deleted the group, or
+ *    the coordinator has abandoned its creation.
  * 3. **It was still joining a group that has been deleted** (`proofByDeletedGroup`).
  * 4. **It is the first replica of a creation that has failed on this node** (`proofByFailedFounding`).
  * 5. **It is the new first replica of a recovery or restore that was not committed** (`proofByUncommittedCopy`).
