@@ -60,7 +60,7 @@ export const makeSqlLeaseStore = (database: LeaseDatabase): LeaseStore["Service"
     )
   const { change, renew = change } = database
   const {
-    takeOver = ({ name, table, ...claim }) =>
+    takeOver = ({ name, table, ...claim }: Claim) =>
       change({ table, name, statement: () => takeLeaseOver(table, name, claim) })
   } = database
   return LeaseStore.of({

@@ -85,7 +85,9 @@ describe("an old node's update of a LeaderDocument", () => {
   for (const [name, [collectionOf, make, list]] of Object.entries(collections))
     it.effect(`stores its result with the unknown fields, or fails and stores nothing (${name})`, () =>
       Effect.gen(function* () {
-        for (const [plan, [wrapperOf, wrap, unwrap]] of fc.sample(fc.tuple(plans, fc.constantFrom(...wrappers)), 12)) {
+        for (const [plan, [wrapperOf, wrap, unwrap]] of yield* Effect.promise(() =>
+          fc.sample(fc.tuple(plans, fc.constantFrom(...wrappers)), 12)
+        )) {
           const schemaWith = (more) => wrapperOf(collectionOf(itemWith(more)))
           const without = (skipped) => plan.filter(({ action }) => action !== skipped)
           const first = wrap(make(without("add").map(({ id }) => ({ id, size: 0, added: id }))))

@@ -7,8 +7,8 @@ import { AgentUrl, durationBetween, formatDuration, HostPort, httpOrigin } from 
 
 describe("a duration", () => {
   const schema = durationBetween("0ms", "1d")
-  it("is written back as it can be read, in the largest exact unit", () => {
-    check(
+  it("is written back as it can be read, in the largest exact unit", async () => {
+    await check(
       property(integer({ min: 0, max: 86_400_000 }), (millis) => {
         const written = formatDuration(Duration.millis(millis))
         assert.strictEqual(Duration.toMillis(Schema.decodeSync(schema)(written)), millis)

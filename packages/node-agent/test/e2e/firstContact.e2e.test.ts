@@ -465,18 +465,21 @@ it("a closed port, a server that hangs and a server of another kind get one sent
     lifetimeNow()(async () => server.close())
     return `u:s3cr3t@127.0.0.1:${(server.address() as AddressInfo).port}`
   }
+  const [closed] = await freePorts(1)
+  const silent = await listen(() => {})
+  const ssh = await listen((socket) => socket.end("SSH-2.0-OpenSSH_9.2\r\n"))
   await Promise.all([
     expectSentence(
-      [`u:s3cr3t@127.0.0.1:${(await freePorts(1))[0]}`],
+      [`u:s3cr3t@127.0.0.1:${closed}`],
       3,
       "if the server has stopped, read its log, and check another member"
     ),
     expectSentence(
-      [await listen(() => {}), "--timeout", "4s"],
+      [silent, "--timeout", "4s"],
       3,
       "does not answer; its process hangs, is out of file descriptors, is busy for longer than --timeout, or waits for a quorum, as etcd does after a start; read its log, and try another member; if none answers, check their peer ports and peer certificates"
     ),
-    expectSentence([await listen((socket) => socket.end("SSH-2.0-OpenSSH_9.2\r\n"))], 5, "is not a client port of")
+    expectSentence([ssh], 5, "is not a client port of")
   ])
   expect(received).not.toMatch(/s3cr3t|authorization/i)
 })

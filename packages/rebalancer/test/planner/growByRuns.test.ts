@@ -53,7 +53,7 @@ const excessOf = ({ busy, keysPerSlot, nodeNoise, readingsBefore, seed }: Traffi
 }
 
 describe("a scale-out", () => {
-  it("from three to four moves at most 1.15 times the fewest slots for its balance, under noisy readings", () => {
+  it("from three to four moves at most 1.15 times the fewest slots for its balance, under noisy readings", async () => {
     const traffic = fc.record({
       seed: fc.nat(),
       /** Part of the slots that a reading finds busy. */
@@ -63,7 +63,7 @@ describe("a scale-out", () => {
       keysPerSlot: fc.constantFrom(0, 10),
       readingsBefore: fc.nat(4)
     })
-    fc.assert(
+    await fc.assert(
       fc.property(traffic, (one) => assert.isAtMost(excessOf(one), 1.15)),
       { numRuns: 25 }
     )

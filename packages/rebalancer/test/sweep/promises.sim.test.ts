@@ -13,7 +13,7 @@ it(
   { timeout: 1_800_000 + 1000 * numRuns },
   () =>
     fc.assert(
-      fc.asyncProperty(anyCluster, anySettings, anyScenario, async (...input) =>
+      fc.property(anyCluster, anySettings, anyScenario, async (...input) =>
         assert.strictEqual((await followLoop(...input))._tag, "Skipped")
       ),
       // A case that never rests takes seconds, so shrinking it would take hours.

@@ -24,8 +24,8 @@ it("is undefined for everything else", () => {
   }
 })
 
-it("hours, minutes and seconds add up", () => {
-  fc.assert(
+it("hours, minutes and seconds add up", async () => {
+  await fc.assert(
     fc.property(fc.nat(1000), fc.nat(59), fc.nat(59), (h, m, s) => {
       assert.strictEqual(goDurationMillis(`${h}h${m}m${s}s`), ((h * 60 + m) * 60 + s) * 1000)
     })

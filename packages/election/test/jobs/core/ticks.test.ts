@@ -27,7 +27,7 @@ it.each([
 
 const small = (max: number) => fc.integer({ min: 0, max })
 
-it("runs no tick twice, and skips none that a leader holds within a period, whoever leads when", () => {
+it("runs no tick twice, and skips none that a leader holds within a period, whoever leads when", async () => {
   // A timer fires up to 200 ms late, and the clocks differ by up to 290 ms: together less than half a period.
   const replica = fc.record({
     skew: small(290),
@@ -37,7 +37,7 @@ it("runs no tick twice, and skips none that a leader holds within a period, whoe
     minLength: 10,
     maxLength: 80
   })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.tuple(replica, replica, replica), turns, (replicas, turns) => {
       let record: ReadonlyArray<Tick> = [at(-1000)]
       const ran = [] as Array<number>

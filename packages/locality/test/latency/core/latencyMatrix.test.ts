@@ -110,9 +110,9 @@ describe("latencyMatrix: one liar", () => {
     const twice = claim(claim(emptyMatrix, "a", { b: estimate(50) }), "a", { b: estimate(1) })
     assert.strictEqual(millisOf(twice, "a", "b"), 50)
   })
-  it("property: whatever it claims, it never looks cheaper than it is by more than the tolerance between honest ends", () => {
+  it("property: whatever it claims, it never looks cheaper than it is by more than the tolerance between honest ends", async () => {
     const rtt = fc.integer({ min: 1, max: 400 })
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.array(rtt, { minLength: 5, maxLength: 5 }), { minLength: 5, maxLength: 5 }),
         fc.array(fc.integer({ min: 0, max: 1000 }), { minLength: 5, maxLength: 5 }),

@@ -52,10 +52,10 @@ describe("linkRounds", () => {
     const long = estimateLink(roundsOf([20, ...Array.from({ length: 30 }, () => undefined)]))
     assert.deepInclude(long, { p50Millis: 20, loss: 1 })
   })
-  it("property: slow rounds up to half of the window move the estimate no farther than the honest ones reach", () => {
+  it("property: slow rounds up to half of the window move the estimate no farther than the honest ones reach", async () => {
     const honest = fc.double({ min: 10, max: 20, noNaN: true })
     const slow = fc.double({ min: 10, max: 10_000, noNaN: true })
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(honest, { minLength: 5, maxLength: 5 }),
         fc.array(slow, { minLength: 3, maxLength: 3 }),

@@ -41,8 +41,8 @@ describe("missingLinks", () => {
     ]
     assert.deepStrictEqual(triangleBand(links, 0, 1), { loMillis: 70, hiMillis: 130 })
   })
-  it("property: where round trips keep the triangle, the band holds the truth", () => {
-    fc.assert(
+  it("property: where round trips keep the triangle, the band holds the truth", async () => {
+    await fc.assert(
       fc.property(plane, (truth) => {
         const { hiMillis, loMillis } = triangleBand(without(truth, 0, 1), 0, 1)
         assert.isAtLeast(truth[0]?.[1] ?? Number.NaN, loMillis - 1e-9)
@@ -50,8 +50,8 @@ describe("missingLinks", () => {
       })
     )
   })
-  it("property: the same links give the same interval, a finite one whose ends are in order", () => {
-    fc.assert(
+  it("property: the same links give the same interval, a finite one whose ends are in order", async () => {
+    await fc.assert(
       fc.property(plane, (truth) => {
         const links = without(truth, 0, 1)
         const interval = intervalOf(links, fitPlaces(links), 0, 1)

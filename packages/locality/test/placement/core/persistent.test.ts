@@ -3,9 +3,9 @@ import { assert, it } from "vitest"
 
 import { mapWith } from "../../../src/placement/core/persistent.ts"
 
-it("every version of a map equals a copied Map, also after older versions were changed", () => {
+it("every version of a map equals a copied Map, also after older versions were changed", async () => {
   const change = fc.record({ version: fc.nat(), key: fc.nat(140), value: fc.integer() })
-  fc.assert(
+  await fc.assert(
     fc.property(fc.constantFrom(0, 127, 128), fc.array(change, { maxLength: 12 }), (size, changes) => {
       const first = new Map(Array.from({ length: size }, (_, key) => [key, key]))
       const versions = [{ actual: first as ReadonlyMap<number, number>, expected: new Map(first) }]

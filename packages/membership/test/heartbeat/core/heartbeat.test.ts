@@ -253,8 +253,8 @@ describe("any history", () => {
     })
   }
 
-  it("announces every transition, in an unbroken chain, and knows only the configured peers", () => {
-    fc.assert(
+  it("announces every transition, in an unbroken chain, and knows only the configured peers", async () => {
+    await fc.assert(
       fc.property(history, (steps) => {
         let state = initial(settings, 0)
         for (const next of dated(steps, 0)) {
@@ -273,8 +273,8 @@ describe("any history", () => {
     )
   })
 
-  it("never buries a peer before deadAfter of silence, nor keeps one longer than a late tick", () => {
-    fc.assert(
+  it("never buries a peer before deadAfter of silence, nor keeps one longer than a late tick", async () => {
+    await fc.assert(
       fc.property(history, (steps) => {
         let state = initial(settings, 0)
         for (const next of dated(steps, 0)) {
@@ -295,8 +295,8 @@ describe("any history", () => {
     )
   })
 
-  it("depends on differences of time only, so the origin of the clock changes nothing", () => {
-    fc.assert(
+  it("depends on differences of time only, so the origin of the clock changes nothing", async () => {
+    await fc.assert(
       fc.property(history, fc.integer({ min: 0, max: 3_600_000 }), (steps, origin) => {
         const here = play(dated(steps, 0), initial(settings, 0))
         const there = play(dated(steps, origin), initial(settings, origin))

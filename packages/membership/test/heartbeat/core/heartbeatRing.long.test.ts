@@ -118,8 +118,8 @@ describe("a death", () => {
     for (const id of cluster.ids.filter((id) => id !== idOf(20))) assert.deepStrictEqual(cluster.deadAt(id), [idOf(20)])
   })
 
-  it("of any members is known to all others within eight rounds, and no other is declared", () => {
-    fc.assert(
+  it("of any members is known to all others within eight rounds, and no other is declared", async () => {
+    await fc.assert(
       fc.property(anyPhases, fc.array(fc.nat(), { maxLength: 30 }), fc.nat(12), (phases, picks, rest) => {
         const cluster = makeCluster(phases)
         cluster.run(rest)
@@ -153,8 +153,8 @@ describe("a death", () => {
 })
 
 describe("a cut", () => {
-  it("between two members makes no third node declare a death", () => {
-    fc.assert(
+  it("between two members makes no third node declare a death", async () => {
+    await fc.assert(
       fc.property(anyPhases, fc.nat(), fc.integer({ min: 1, max: 3 }), (phases, first, distance) => {
         const cluster = makeCluster(phases)
         const [one, other] = [first, first + distance].map((place) => idOf(place % phases.length))
@@ -166,8 +166,8 @@ describe("a cut", () => {
     )
   })
 
-  it("into any two parts is known on both sides, and heals within four rounds", () => {
-    fc.assert(
+  it("into any two parts is known on both sides, and heals within four rounds", async () => {
+    await fc.assert(
       fc.property(anyPhases, fc.array(fc.nat(), { minLength: 1, maxLength: 10 }), (phases, picks) => {
         const cluster = makeCluster(phases)
         const part = new Set(picks.map((pick) => idOf(pick % phases.length)))
@@ -189,8 +189,8 @@ describe("a cut", () => {
     )
   })
 
-  it("that lets no connection reach a member without a vote leaves it alive by its own beats", () => {
-    fc.assert(
+  it("that lets no connection reach a member without a vote leaves it alive by its own beats", async () => {
+    await fc.assert(
       fc.property(anyPhases, fc.nat(), (phases, pick) => {
         const cluster = makeCluster(phases)
         cluster.isLost = (_from, to) => to === idOf(3 + (pick % (phases.length - 3)))
@@ -201,8 +201,8 @@ describe("a cut", () => {
     )
   })
 
-  it("in one direction is a death only at the node that cannot connect", () => {
-    fc.assert(
+  it("in one direction is a death only at the node that cannot connect", async () => {
+    await fc.assert(
       fc.property(anyPhases, fc.nat(), fc.integer({ min: 1, max: 3 }), (phases, first, distance) => {
         const cluster = makeCluster(phases)
         const [one, other] = [first, first + distance].map((place) => idOf(place % phases.length))

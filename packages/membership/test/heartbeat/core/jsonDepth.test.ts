@@ -7,8 +7,8 @@ const depthOf = (value: unknown): number =>
   typeof value === "object" && value !== null ? 1 + Math.max(0, ...Object.values(value).map(depthOf)) : 0
 
 describe("isDeeperThan", () => {
-  it("agrees with the depth of the parsed value", () => {
-    fc.assert(
+  it("agrees with the depth of the parsed value", async () => {
+    await fc.assert(
       fc.property(fc.json({ maxDepth: 6 }), fc.integer({ min: 0, max: 8 }), (text, depthMax) => {
         assert.strictEqual(isDeeperThan(text, depthMax), depthOf(JSON.parse(text)) > depthMax)
       })

@@ -14,16 +14,16 @@ const reversed = (value: Json): Json => {
 }
 
 describe("canonicalJson", () => {
-  it("is the same text for equal values, whatever the order of their keys", () => {
-    fc.assert(
+  it("is the same text for equal values, whatever the order of their keys", async () => {
+    await fc.assert(
       fc.property(fc.jsonValue(), (value) => {
         assert.strictEqual(canonicalJson(value as Json), canonicalJson(reversed(value as Json)))
       })
     )
   })
 
-  it("is JSON of the same value", () => {
-    fc.assert(
+  it("is JSON of the same value", async () => {
+    await fc.assert(
       fc.property(fc.jsonValue(), (value) => {
         assert.deepStrictEqual(JSON.parse(canonicalJson(value as Json)), JSON.parse(JSON.stringify(value)))
       })

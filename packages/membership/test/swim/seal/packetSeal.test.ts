@@ -41,10 +41,10 @@ const sealed = (node: ReturnType<typeof sealing>, seq = 1) => {
 }
 
 describe.for(modes)("packets in mode $mode", (keys) => {
-  it("arrive with their sender, as long as the core counted them", () => {
+  it("arrive with their sender, as long as the core counted them", async () => {
     const one = sealing({ keys })
     const other = sealing({ keys })
-    fc.assert(
+    await fc.assert(
       fc.property(packetBody, nodeId, fc.nat({ max: generationMax }), (body, id, generation) => {
         const datagram = one.packets.seal({ id, generation }, body)
         assert.isDefined(datagram)
@@ -235,10 +235,10 @@ describe("a packet that is sealed well", () => {
     })
   })
 
-  it("never throws, whatever arrives", () => {
+  it("never throws, whatever arrives", async () => {
     const node = sealing()
     const datagram = sealed(sealing())
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 100 }), fc.nat({ max: 80 }), (noise, at) => {
         assert.strictEqual(node.packets.open(noise, 0)._tag, "Refused")
         const copy = Uint8Array.from(datagram)

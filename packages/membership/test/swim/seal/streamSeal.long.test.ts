@@ -31,8 +31,8 @@ const received = (end: StreamEnd, bytes: Uint8Array): ReadonlyArray<StreamMessag
 }
 
 describe.for(modes)("streams in mode $mode", (keys) => {
-  it("carry messages both ways, however the bytes are cut", () => {
-    fc.assert(
+  it("carry messages both ways, however the bytes are cut", async () => {
+    await fc.assert(
       fc.property(
         fc.array(streamMessage, { minLength: 1, maxLength: 4 }),
         fc.array(fc.integer({ min: 1, max: 4000 }), { minLength: 1 }),
@@ -101,8 +101,8 @@ describe.for(modes)("streams in mode $mode", (keys) => {
     })
   })
 
-  it("never throw, whatever arrives", () => {
-    fc.assert(
+  it("never throw, whatever arrives", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.uint8Array({ maxLength: 300 }), { maxLength: 4 }), fc.boolean(), (chunks, begun) => {
         const { answerer, opener } = pair(keys)
         if (begun) answerer.receive(opener.seal(question))

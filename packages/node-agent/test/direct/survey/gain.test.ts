@@ -46,9 +46,9 @@ describe("the gain from another leader", () => {
     expect(findGain("a", oneDown, seen({ a: 256, b: 1 })).verdict).not.toBe("betterLeader")
   })
 
-  it("rests on bounds that hold wherever the nodes are", () => {
+  it("rests on bounds that hold wherever the nodes are", async () => {
     const place = fc.tuple(fc.integer({ min: -200, max: 200 }), fc.integer({ min: -200, max: 200 }))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(place, { minLength: 3, maxLength: 7 }), (places) => {
         const fromHere = Object.fromEntries(places.map(([x, y], index) => [index, Math.abs(x) + Math.abs(y)]))
         const [[x0, y0], ...others] = places

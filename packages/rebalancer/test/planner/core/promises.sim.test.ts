@@ -9,17 +9,21 @@ import { followPlans } from "../../support/followPlans.ts"
 const numRuns = Number(process.env["COTERIE_SNAPSHOTS"] ?? 2000)
 
 describe("plans that are carried out until one is empty", () => {
-  it("take only possible and safe steps, end, and say what is left", { timeout: 1_800_000 + 20 * numRuns }, () => {
-    fc.assert(
-      fc.property(anyCluster, anySettings, (cluster, settings) =>
-        assert.isDefined(followPlans(cluster, settings).plan.rest)
-      ),
-      { numRuns }
-    )
-  })
+  it(
+    "take only possible and safe steps, end, and say what is left",
+    { timeout: 1_800_000 + 20 * numRuns },
+    async () => {
+      await fc.assert(
+        fc.property(anyCluster, anySettings, (cluster, settings) =>
+          assert.isDefined(followPlans(cluster, settings).plan.rest)
+        ),
+        { numRuns }
+      )
+    }
+  )
 
-  it("end under tight limits, with one move each", { timeout: 1_800_000 + 20 * numRuns }, () => {
-    fc.assert(
+  it("end under tight limits, with one move each", { timeout: 1_800_000 + 20 * numRuns }, async () => {
+    await fc.assert(
       fc.property(anyTightCluster, (cluster) => assert.isDefined(followPlans(cluster, { maxMoves: 1 }).plan.rest)),
       { numRuns: numRuns / 4 }
     )

@@ -165,8 +165,8 @@ describe("a planner that prefers runs", () => {
     assert.notInclude(owners, drained)
   })
 
-  it("leaves no node hot that single slots would relieve, adds no ranges, and keeps limits and pins", () => {
-    fc.assert(
+  it("leaves no node hot that single slots would relieve, adds no ranges, and keeps limits and pins", async () => {
+    await fc.assert(
       fc.property(
         fc.record({
           salt: fc.nat(1000),

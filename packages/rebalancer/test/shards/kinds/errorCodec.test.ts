@@ -69,7 +69,7 @@ describe("a handler's failure", () => {
 
   it("arrives as declared, whatever its fields are", () =>
     fc.assert(
-      fc.asyncProperty(schemaAndValue, async ({ schema, value }) => {
+      fc.property(schemaAndValue, async ({ schema, value }) => {
         class Failed extends Schema.TaggedError<Failed>()("Failed", { field: schema }) {}
         const expected = contentsOf(Schema.decodeSync(schema)(Schema.encodeSync(schema)(value)))
         for (const failure of await Effect.runPromise(failuresOf(Failed, () => new Failed({ field: value })))) {

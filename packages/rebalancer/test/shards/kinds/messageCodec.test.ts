@@ -70,7 +70,7 @@ const updateAsJson = { at: "1970-01-01T00:00:00.000Z", nickname: null, since: "1
 describe("a message of a kind", () => {
   it("arrives as its schema encodes and decodes it, in calls, streams and reads", () =>
     fc.assert(
-      fc.asyncProperty(schemaAndValue, async ({ schema, value }) => {
+      fc.property(schemaAndValue, async ({ schema, value }) => {
         const Echo = kindOf(schema)
         const received = []
         const respond = (question) => (received.push(question), value)

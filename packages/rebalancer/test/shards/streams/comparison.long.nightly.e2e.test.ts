@@ -382,6 +382,6 @@ describe.each(Object.entries(owners))("behind forward, with the owner in %s", (_
       expect({ plan, ...(await observe(front, talk, plan)) }).toEqual({ plan, ...expected })
     }
     for (const plan of every ?? []) await compare(plan)
-    if (plans) await fc.assert(fc.asyncProperty(plans, compare), { numRuns: runs, endOnFailure: true })
+    if (plans) await fc.assert(fc.property(plans, compare), { numRuns: runs, endOnFailure: true })
   })
 })

@@ -50,8 +50,8 @@ it("only failures that come before anything is done are certain", () => {
   }
 })
 
-it("no answer throws, and a failure is one short line", () => {
-  fc.assert(
+it("no answer throws, and a failure is one short line", async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 201, max: 599 }), fc.oneof(fc.string(), fc.json()), (status, body) => {
       const failure = etcdFailure("/v3/x", { status, body })
       assert.match(failure?.detail ?? "", /^[^\p{Cc}]{1,300}$/u)

@@ -63,10 +63,10 @@ it("only four calls are known, none of which changes a cluster's members", () =>
   assert.strictEqual(grpcMethod(statusPath), "/etcdserverpb.Maintenance/Status")
 })
 
-it("bytes that are no message are an empty body, and never an exception", () => {
+it("bytes that are no message are an empty body, and never an exception", async () => {
   const whole = hex(recorded[statusPath])
   assert.strictEqual(read(statusPath, whole.subarray(0, 40)).body, "")
-  fc.assert(
+  await fc.assert(
     fc.property(fc.uint8Array({ maxLength: 60 }), (bytes) => {
       assert.strictEqual(read(statusPath, bytes).status, 200)
     })

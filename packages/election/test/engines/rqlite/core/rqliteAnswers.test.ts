@@ -8,10 +8,10 @@ import {
   transferFailure
 } from "../../../../src/engines/rqlite/core/rqliteAnswers.ts"
 
-it("only 200 with an empty body is a transfer that ended well", () => {
+it("only 200 with an empty body is a transfer that ended well", async () => {
   assert.isUndefined(transferFailure({ status: 200, body: "" }))
   assert.isUndefined(transferFailure({ status: 200, body: "\n" }))
-  fc.assert(
+  await fc.assert(
     fc.property(fc.integer({ min: 100, max: 599 }), fc.string(), (status, body) => {
       const isDone = transferFailure({ status, body }) === undefined
       assert.strictEqual(isDone, status === 200 && body.trim() === "")
@@ -19,8 +19,8 @@ it("only 200 with an empty body is a transfer that ended well", () => {
   )
 })
 
-it("only 200 is a reading, and every other answer is described in one short line", () => {
-  fc.assert(
+it("only 200 is a reading, and every other answer is described in one short line", async () => {
+  await fc.assert(
     fc.property(fc.integer({ min: 100, max: 599 }), fc.string({ maxLength: 2000 }), (status, body) => {
       const failure = readFailure("/status", { status, body })
       assert.strictEqual(failure === undefined, status === 200)

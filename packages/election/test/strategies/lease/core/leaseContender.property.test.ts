@@ -81,8 +81,8 @@ const live = (seed: number, story: ReadonlyArray<typeof fault extends fc.Arbitra
 }
 
 describe("contenders for a lease", () => {
-  it("never lead two at a time, and each leads with a higher epoch", () => {
-    fc.assert(
+  it("never lead two at a time, and each leads with a higher epoch", async () => {
+    await fc.assert(
       fc.property(fc.integer(), fc.array(fault, { maxLength: 60, size: "max" }), (seed, story) => {
         const world = live(seed, story)
         world.advance(3000)
@@ -92,8 +92,8 @@ describe("contenders for a lease", () => {
     )
   })
 
-  it("agree on a leader again once faults are over", () => {
-    fc.assert(
+  it("agree on a leader again once faults are over", async () => {
+    await fc.assert(
       fc.property(fc.integer(), fc.array(fault, { maxLength: 40, size: "max" }), (seed, story) => {
         const world = live(seed, story)
         world.setWeather({ lossShare: 0, delayMillisMax: 5 })

@@ -38,9 +38,9 @@ describe("rowRelay", () => {
     assert.strictEqual(epochAfter(9, { epoch: 9, seq: 1, next: 0 }), 9)
     assert.strictEqual(epochAfter(4, { epoch: Number.MAX_SAFE_INTEGER, seq: 1, next: 0 }), 4)
   })
-  it("property: over a link that loses, repeats and delays, the newest report arrives whole once the link is calm", () => {
+  it("property: over a link that loses, repeats and delays, the newest report arrives whole once the link is calm", async () => {
     const fault = fc.constantFrom("fine", "lose", "lose answer", "repeat an old one")
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.array(fc.tuple(fault, fc.boolean()), { maxLength: 60 }),
         fc.integer({ min: 1, max: 5 }),

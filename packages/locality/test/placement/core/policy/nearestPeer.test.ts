@@ -78,8 +78,8 @@ describe("nearestPeer", () => {
 
   const row = fc.dictionary(fc.string({ minLength: 1, maxLength: 8 }), fc.double({ min: 0, max: 1000, noNaN: true }))
 
-  it("property: the target is a measured voter, beyond the threshold, and no voter is nearer", () => {
-    fc.assert(
+  it("property: the target is a measured voter, beyond the threshold, and no voter is nearer", async () => {
+    await fc.assert(
       fc.property(row, fc.double({ min: 0, max: 500, noNaN: true }), (rtts, rttThresholdMillis) => {
         const seen = view(rtts, { rttThresholdMillis })
         const target = targetOf(seen)
@@ -89,8 +89,8 @@ describe("nearestPeer", () => {
       })
     )
   })
-  it("property: the order of the row does not matter", () => {
-    fc.assert(
+  it("property: the order of the row does not matter", async () => {
+    await fc.assert(
       fc.property(
         fc.uniqueArray(fc.tuple(fc.string(), fc.constantFrom(150, 200, 250)), { selector: ([id]) => id }),
         (rtts) => {
@@ -101,12 +101,14 @@ describe("nearestPeer", () => {
       )
     )
   })
-  it("property: any guard keeps leadership", () => {
+  it("property: any guard keeps leadership", async () => {
     const guard = fc.constantFrom<Partial<GroupView>>(
       { leader: "other" },
       { unreachable: down },
       { cooldownRemainingMillis: 1 }
     )
-    fc.assert(fc.property(row, guard, (rtts, changes) => assert.strictEqual(targetOf(view(rtts, changes)), undefined)))
+    await fc.assert(
+      fc.property(row, guard, (rtts, changes) => assert.strictEqual(targetOf(view(rtts, changes)), undefined))
+    )
   })
 })

@@ -37,8 +37,8 @@ const withOrigin = (view: QuorumView, row: ReadonlyArray<number>, error: number)
 const nameAll = (truth: Rtts) => truth.map((_, index) => `n${index}`)
 
 describe("quorumLatency: the lemmas", () => {
-  it("lemma 1: links known within e give every score within (1 + rho) e", () => {
-    fc.assert(
+  it("lemma 1: links known within e give every score within (1 + rho) e", async () => {
+    await fc.assert(
       fc.property(world, fc.double({ min: 0, max: 1, noNaN: true }), ({ agents, error, origin, truth: raw }, rho) => {
         const truth = symmetric(raw)
         const ids = nameAll(truth)
@@ -57,8 +57,8 @@ describe("quorumLatency: the lemmas", () => {
     )
   })
 
-  it("lemma 2: whoever decides and whatever each one measured, there is at most one transfer", () => {
-    fc.assert(
+  it("lemma 2: whoever decides and whatever each one measured, there is at most one transfer", async () => {
+    await fc.assert(
       fc.property(world, ({ agents, error, start, truth: raw }) => {
         const truth = symmetric(raw)
         const ids = nameAll(truth)
@@ -78,8 +78,8 @@ describe("quorumLatency: the lemmas", () => {
     )
   })
 
-  it("lemma 2 with clients: the same with their way counted", () => {
-    fc.assert(
+  it("lemma 2 with clients: the same with their way counted", async () => {
+    await fc.assert(
       fc.property(world, ({ agents, error, origin, start, truth: raw }) => {
         const truth = symmetric(raw)
         const ids = nameAll(truth)
@@ -99,8 +99,8 @@ describe("quorumLatency: the lemmas", () => {
     )
   })
 
-  it("a transfer always gains: the true score falls by at least the gain less twice the error", () => {
-    fc.assert(
+  it("a transfer always gains: the true score falls by at least the gain less twice the error", async () => {
+    await fc.assert(
       fc.property(world, ({ agents, error, start, truth: raw }) => {
         const truth = symmetric(raw)
         const ids = nameAll(truth)

@@ -387,8 +387,8 @@ describe("quorumLatency: what else counts", () => {
     const targets = watch(noisy).verdicts.map((verdict) => targetOf(verdict))
     assert.isDefined(targets.find((target) => target !== undefined))
   })
-  it("property: the verdict does not depend on the order of the voters", () => {
-    fc.assert(
+  it("property: the verdict does not depend on the order of the voters", async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 2, max: 6 }).chain((size) =>
           fc.tuple(

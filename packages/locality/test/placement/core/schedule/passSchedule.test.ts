@@ -10,8 +10,8 @@ describe("ticks", () => {
   it("a turn of two and a half intervals drops two ticks and stays on the grid", () => {
     assert.deepStrictEqual(nextTick(90, 315, 90), { dueMillis: 360, dropped: 2 })
   })
-  it("property: the next tick lies after now, at most one interval away, on the grid", () => {
-    fc.assert(
+  it("property: the next tick lies after now, at most one interval away, on the grid", async () => {
+    await fc.assert(
       fc.property(fc.nat(10_000), fc.nat(10_000), fc.integer({ min: 1, max: 500 }), (due, late, interval) => {
         const next = nextTick(due, due + late, interval)
         assert.isAbove(next.dueMillis, due + late)

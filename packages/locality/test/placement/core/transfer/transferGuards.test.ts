@@ -77,8 +77,8 @@ describe("transferGuards", () => {
     assert.deepStrictEqual(recordWish(wanting, "c", 2).wish, { target: "c", evaluations: 1, sinceMillis: 2 })
     assert.isUndefined(recordWish(wanting, undefined, 2).wish)
   })
-  it("property: never more attempts in a day than the budget, and never two within the cooldown, whatever fails", () => {
-    fc.assert(
+  it("property: never more attempts in a day than the budget, and never two within the cooldown, whatever fails", async () => {
+    await fc.assert(
       fc.property(fc.array(fc.boolean(), { minLength: 400, maxLength: 400 }), (ends) => {
         let state = seeLeadership(unguarded, "a", 1, 0)
         const made: Array<number> = []

@@ -48,7 +48,7 @@ describe("gossip queue", () => {
     assert.strictEqual(transmitLimit(4, n), limit)
   })
 
-  it("never fills more than the budget, loses nothing before its limit, and keeps one fact per member", () => {
+  it("never fills more than the budget, loses nothing before its limit, and keeps one fact per member", async () => {
     const operation = fc.oneof(
       fc.record({
         put: fc.constant(true as const),
@@ -59,7 +59,7 @@ describe("gossip queue", () => {
       }),
       fc.record({ put: fc.constant(false as const), budget: fc.nat(150) })
     )
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(operation, { maxLength: 200 }), fc.integer({ min: 1, max: 5 }), (story, limit) => {
         const queue = makeGossipQueue()
         const bytesOf = new Map<MemberFact, number>()

@@ -5,8 +5,8 @@ import { nextInOrder, permute, startProbeOrder } from "../../../../src/swim/core
 import { randomFrom } from "../swimWorld.ts"
 
 describe("probe order", () => {
-  it("is a permutation for every key", () => {
-    fc.assert(
+  it("is a permutation for every key", async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 10 }), fc.nat(), (bits, key) => {
         const values = Array.from({ length: 2 ** bits }, (_, value) => permute(value, bits, key))
         assert.strictEqual(new Set(values).size, values.length)
@@ -15,9 +15,9 @@ describe("probe order", () => {
     )
   })
 
-  it("comes to every live member at least once in 2N - 1 rounds, also to those that join on the way", () => {
+  it("comes to every live member at least once in 2N - 1 rounds, also to those that join on the way", async () => {
     const small = fc.integer({ min: 0, max: 16 })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 16 }), small, small, fc.nat(), (live, gone, joining, seed) => {
         const random = randomFrom(seed)
         const order = startProbeOrder()

@@ -64,8 +64,8 @@ describe("suspicion", () => {
     assert.strictEqual(suspicion.deadlineMillis, 8000)
   })
 
-  it("only ever gets shorter, and never shorter than the least", () => {
-    fc.assert(
+  it("only ever gets shorter, and never shorter than the least", async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 1, max: 20_000 }), fc.integer({ min: 0, max: 8 }), (n, confirmations) => {
         const suspicion = startSuspicion({ ...lan, confirmations }, n, "a", 0)
         for (let index = 0; index < 10; index += 1) {

@@ -62,13 +62,13 @@ const userEvent = (version: number) =>
   ({ kind: "user", origin: "a", generation: 1, name: "n", version, payload: new Uint8Array(3) }) as const
 
 describe("push/pull", () => {
-  it("brings any two views together, deaths as doubts, and then finds nothing more to say", () => {
+  it("brings any two views together, deaths as doubts, and then finds nothing more to say", async () => {
     const fact = fc.record({
       id: fc.integer({ min: 0, max: 30 }).map((index) => `m${index}`),
       incarnation: fc.nat(3),
       isDead: fc.boolean()
     })
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(fact, { maxLength: 60 }), fc.array(fact, { maxLength: 60 }), (one, other) => {
         const a = new Bench()
         const b = new Bench()

@@ -35,9 +35,9 @@ const round = (bench: Bench, view: number): boolean => {
 }
 
 describe("hash of a view", () => {
-  it("depends on who is in the cluster, not on the order of the news or on doubt", () => {
+  it("depends on who is in the cluster, not on the order of the news or on doubt", async () => {
     const id = fc.integer({ min: 0, max: 9 }).map((index) => `m${index}`)
-    fc.assert(
+    await fc.assert(
       fc.property(fc.uniqueArray(id), fc.func(fc.integer()), (ids, order) => {
         const one = new Bench()
         const other = new Bench()

@@ -14,8 +14,8 @@ const key = fc.record({
 const same = (one: MemberKey, other: MemberKey) => compareKeys(one, other) === 0
 
 describe("keys", () => {
-  it("are in one order", () => {
-    fc.assert(
+  it("are in one order", async () => {
+    await fc.assert(
       fc.property(key, key, key, (a, b, c) => {
         assert.strictEqual(Math.sign(compareKeys(a, b)), -Math.sign(compareKeys(b, a)) + 0)
         if (compareKeys(a, b) <= 0 && compareKeys(b, c) <= 0) assert.isAtMost(compareKeys(a, c), 0)
@@ -23,8 +23,8 @@ describe("keys", () => {
     )
   })
 
-  it("join the same whatever the order, the grouping and the number of times", () => {
-    fc.assert(
+  it("join the same whatever the order, the grouping and the number of times", async () => {
+    await fc.assert(
       fc.property(key, key, key, (a, b, c) => {
         assert(same(joinKeys(a, b), joinKeys(b, a)), "commutative")
         assert(same(joinKeys(joinKeys(a, b), c), joinKeys(a, joinKeys(b, c))), "associative")

@@ -20,9 +20,9 @@ describe("a replay window", () => {
     assert.isAtLeast(replayWindowSize, 1024)
   })
 
-  it("takes each number once, in any order within the window, and none older", () => {
+  it("takes each number once, in any order within the window, and none older", async () => {
     const gap = fc.oneof(fc.integer({ min: -2100, max: 40 }), fc.integer({ min: 1, max: 5000 }))
-    fc.assert(
+    await fc.assert(
       fc.property(fc.nat({ max: 100 }), fc.array(gap, { maxLength: 300 }), (floor, gaps) => {
         const window = makeReplayWindow(floor)
         const seen = new Set<number>()

@@ -36,8 +36,8 @@ const mutate = (bytes: Uint8Array, changes: ReadonlyArray<{ at: number; xor: num
 }
 
 describe("packets", () => {
-  it("come back as they were sent, and are as long as the core counted them", () => {
-    fc.assert(
+  it("come back as they were sent, and are as long as the core counted them", async () => {
+    await fc.assert(
       fc.property(packetBody, fc.nat({ max: 200 }), (body, overhead) => {
         const bytes = encode(body)
         assert.deepStrictEqual(decodePacketBody(bytes), { _tag: "Decoded", value: body, skipped: 0 })
@@ -64,8 +64,8 @@ describe("packets", () => {
     assert.deepStrictEqual(decoded._tag === "Decoded" && decoded.value.gossip[0], item)
   })
 
-  it("never come apart when cut or changed: they are refused, or are one message in its only form", () => {
-    fc.assert(
+  it("never come apart when cut or changed: they are refused, or are one message in its only form", async () => {
+    await fc.assert(
       fc.property(packetBody, fc.array(mutation, { minLength: 1, maxLength: 4 }), (body, changes) => {
         const bytes = mutate(encode(body), changes)
         const decoded = decodePacketBody(bytes)
@@ -77,8 +77,8 @@ describe("packets", () => {
     )
   })
 
-  it("refuse whatever stops before the end of a field, naming the place", () => {
-    fc.assert(
+  it("refuse whatever stops before the end of a field, naming the place", async () => {
+    await fc.assert(
       fc.property(packetBody, fc.nat(), (body, cut) => {
         const bytes = encode(body)
         const kept = cut % bytes.length
@@ -95,8 +95,8 @@ describe("packets", () => {
     )
   })
 
-  it("are read from any bytes without a throw", () => {
-    fc.assert(
+  it("are read from any bytes without a throw", async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 400 }), (bytes) => {
         for (const decoded of [decodePacketBody(bytes), decodeStreamMessage(bytes)]) {
           assert.isAtMost(decoded._tag === "Malformed" ? decoded.offset : 0, bytes.length)
@@ -108,8 +108,8 @@ describe("packets", () => {
 })
 
 describe("messages of a stream", () => {
-  it("come back as they were sent", () => {
-    fc.assert(
+  it("come back as they were sent", async () => {
+    await fc.assert(
       fc.property(streamMessage, (message) => {
         assert.deepStrictEqual(decodeStreamMessage(encodeStreamMessage(message)), {
           _tag: "Decoded",
@@ -120,8 +120,8 @@ describe("messages of a stream", () => {
     )
   })
 
-  it("never come apart when cut or changed", () => {
-    fc.assert(
+  it("never come apart when cut or changed", async () => {
+    await fc.assert(
       fc.property(streamMessage, fc.array(mutation, { minLength: 1, maxLength: 4 }), (message, changes) => {
         const bytes = mutate(encodeStreamMessage(message), changes)
         const decoded = decodeStreamMessage(bytes)
@@ -151,8 +151,8 @@ describe("messages of a stream", () => {
     }
   })
 
-  it("carry any number of entries in parts within bounds", () => {
-    fc.assert(
+  it("carry any number of entries in parts within bounds", async () => {
+    await fc.assert(
       fc.property(fc.array(syncEntry, { minLength: 1, maxLength: 8 }), fc.nat({ max: 1200 }), (some, count) => {
         const entries = Array.from({ length: count }, (_, index) => some[index % some.length] ?? entry)
         const answers = answerParts({ _tag: "SyncAnswer", differing: [1, 1023], entries })

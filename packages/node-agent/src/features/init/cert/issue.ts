@@ -24,7 +24,7 @@ const periodOf = (days: number, latestMillis = Infinity) =>
 
 export const keyFile = (path: string, key: KeyObject): NewFile => ({
   path,
-  text: key.export({ type: "pkcs8", format: "pem" }).toString(),
+  text: key.export({ type: "pkcs8", format: "pem" }),
   isSecret: true
 })
 

@@ -11,21 +11,25 @@ const message = fc.record({
 })
 
 describe("the listener's framing", () => {
-  it("finds the same messages however the bytes are cut", () => {
-    fc.assert(
-      fc.property(fc.array(message), fc.infiniteStream(fc.integer({ min: 1, max: 40 })), (sent, sizes) => {
-        const bytes = encodeMessages(sent)
-        const framer = makeFramer()
-        const found = []
-        for (let at = 0; at < bytes.length;) {
-          framer.push(bytes.subarray(at, (at += Number(sizes.next().value))))
-          for (let next = framer.next(expected); next !== undefined; next = framer.next(expected)) found.push(next)
+  it("finds the same messages however the bytes are cut", async () => {
+    await fc.assert(
+      fc.property(
+        fc.array(message),
+        fc.iterator(fc.integer({ min: 1, max: 40 }), { minLength: Infinity }),
+        (sent, sizes) => {
+          const bytes = encodeMessages(sent)
+          const framer = makeFramer()
+          const found = []
+          for (let at = 0; at < bytes.length;) {
+            framer.push(bytes.subarray(at, (at += Number(sizes.next().value))))
+            for (let next = framer.next(expected); next !== undefined; next = framer.next(expected)) found.push(next)
+          }
+          assert.deepEqual(
+            found,
+            sent.map(({ body, type }) => ({ type, body }))
+          )
         }
-        assert.deepEqual(
-          found,
-          sent.map(({ body, type }) => ({ type, body }))
-        )
-      })
+      )
     )
   })
 

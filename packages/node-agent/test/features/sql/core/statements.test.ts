@@ -38,12 +38,12 @@ const hardText = fc.string({
 })
 
 describe("the console's statements", () => {
-  it("mean the same in any letter case, with any comments, and among other statements", () => {
-    fc.assert(
+  it("mean the same in any letter case, with any comments, and among other statements", async () => {
+    await fc.assert(
       fc.property(
         fc.array(fc.constantFrom(...examples)),
-        fc.infiniteStream(gap),
-        fc.infiniteStream(fc.boolean()),
+        fc.iterator(gap, { minLength: Infinity }),
+        fc.iterator(fc.boolean(), { minLength: Infinity }),
         (chosen, gaps, cases) => {
           const text = chosen
             .map(
@@ -61,8 +61,8 @@ describe("the console's statements", () => {
     )
   })
 
-  it("keep any name a name, in every kind of quotes", () => {
-    fc.assert(
+  it("keep any name a name, in every kind of quotes", async () => {
+    await fc.assert(
       fc.property(hardText, (name) => {
         const escaped = `E'${name.replaceAll(/['\\]/g, "\\$&")}'`
         const forms = [

@@ -11,8 +11,8 @@ const ringOf = (count: number, capacity: number, firstId = 100) => {
 }
 
 describe("the newest events", () => {
-  it("come after the last one that a reader had, without a gap while it is kept", () => {
-    fc.assert(
+  it("come after the last one that a reader had, without a gap while it is kept", async () => {
+    await fc.assert(
       fc.property(
         fc.nat(50),
         fc.integer({ min: 1, max: 20 }),

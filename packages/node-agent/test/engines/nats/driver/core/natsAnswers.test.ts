@@ -40,8 +40,8 @@ it("an unknown error is Unavailable with 503, and else a ProtocolViolation; both
   assert.isFalse(isUncertain({ _tag: "NotEligible", detail: "" }))
 })
 
-it("an error is one short line, whatever the server says", () => {
-  fc.assert(
+it("an error is one short line, whatever the server says", async () => {
+  await fc.assert(
     fc.property(fc.integer(), fc.integer(), fc.string({ maxLength: 1000 }), (code, err_code, description) => {
       const { detail } = natsFailure("$JS.API.STREAM.INFO.S", { code, err_code, description })
       assert.match(detail, /^[^\p{Cc}]{1,300}$/u)

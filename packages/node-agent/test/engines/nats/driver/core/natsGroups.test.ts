@@ -10,8 +10,8 @@ import {
 
 const assetName = fc.string({ minLength: 1, maxLength: 30 }).filter(isAssetName)
 
-it("a group's name leads back to the group", () => {
-  fc.assert(
+it("a group's name leads back to the group", async () => {
+  await fc.assert(
     fc.property(assetName, assetName, (stream, consumer) => {
       for (const group of [
         { _tag: "Meta" },
@@ -24,8 +24,8 @@ it("a group's name leads back to the group", () => {
   )
 })
 
-it("whatever the name, requests go to the subjects of their kind, with one token for each part", () => {
-  fc.assert(
+it("whatever the name, requests go to the subjects of their kind, with one token for each part", async () => {
+  await fc.assert(
     fc.property(
       fc.oneof(
         fc.string(),

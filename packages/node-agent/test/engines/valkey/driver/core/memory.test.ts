@@ -118,8 +118,8 @@ describe("the memory of slots", () => {
 })
 
 describe("the bytes of jobs", () => {
-  it("never take a target past maxmemory, though keys turn out up to 30 times as large as estimated", () => {
-    fc.assert(
+  it("never take a target past maxmemory, though keys turn out up to 30 times as large as estimated", async () => {
+    await fc.assert(
       fc.property(fc.integer({ min: 0, max: 89 }), fc.double({ min: 0.01, max: 30, noNaN: true }), (start, ratio) => {
         let used = start
         let trust = firstTrust

@@ -170,14 +170,14 @@ describe("nextStep", () => {
     assert.deepStrictEqual([step.jobs, step.left.length], [[], 4])
   })
 
-  it("brings every slot home and moves none twice, whichever jobs fail", () => {
-    fc.assert(
+  it("brings every slot home and moves none twice, whichever jobs fail", async () => {
+    await fc.assert(
       fc.property(
         fc.uniqueArray(fc.record({ slot: fc.nat(200), to: fc.constantFrom(a, b, c), keys: fc.nat(200) }), {
           selector: ({ slot }) => slot,
           maxLength: 60
         }),
-        fc.infiniteStream(fc.boolean()),
+        fc.iterator(fc.boolean(), { minLength: Infinity }),
         (wanted, luck) => {
           const owners = [...view.owners]
           const keys = new Map(wanted.map((move) => [move.slot, move.keys]))

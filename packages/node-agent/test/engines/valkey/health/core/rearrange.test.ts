@@ -96,7 +96,7 @@ describe("the cure of a bad layout", () => {
     assert.isUndefined(problemsOf(reading)[0].command)
   })
 
-  it("leaves no problem, however the servers lie on equal hosts", () => {
+  it("leaves no problem, however the servers lie on equal hosts", async () => {
     const sizes = fc.constantFrom([3, 2, 3], [3, 2, 2], [4, 2, 4], [3, 3, 3], [6, 2, 3], [5, 2, 5], [6, 2, 4])
     const layouts = sizes.chain(([shards, copies, hosts]) => {
       const servers = Array.from({ length: shards * copies }, (_, index) => `h${index % hosts}:${index}`)
@@ -104,7 +104,7 @@ describe("the cure of a bad layout", () => {
         .shuffledSubarray(servers, { minLength: servers.length })
         .map((all) => Array.from({ length: shards }, (_, index) => all.slice(index * copies, (index + 1) * copies)))
     })
-    fc.assert(
+    await fc.assert(
       fc.property(layouts, (layout) => {
         const problems = problemsOf(readingOf(layout))
         for (const { command = problems[0].command } of problems) {

@@ -88,10 +88,10 @@ describe("the placement of primaries", () => {
       { numRuns: 300 }
     ))
 
-  it("comes to rest, whatever the zones", () => {
+  it("comes to rest, whatever the zones", async () => {
     const zone = fc.constantFrom("p", "q", "r", undefined)
     const zones = fc.record({ a: zone, b: zone, c: zone, d: zone, e: zone })
-    fc.assert(
+    await fc.assert(
       fc.property(layouts, zones, zone, (layout, ofHosts, preferred) =>
         assert.isEmpty(steps(settle(shardsOf(layout, ofHosts), preferred), preferred))
       ),
