@@ -9,9 +9,9 @@ export default {
         "examples/bank/{main,agent}.ts",
         "examples/auction/main.ts"
       ],
-      project: ["*.ts", "examples/*.ts", "examples/{kv,bank}/*.ts"],
-      ignoreDependencies: ["@effect/language-service", "@effect/platform-node", "etcd3", "socket.io"],
-      ignoreBinaries: ["etcd", "openssl"]
+      project: ["*.ts", "examples/*.ts", "examples/{kv,bank,auction}/*.ts"],
+      ignoreDependencies: ["@effect/language-service", "@effect/platform-node", "etcd3"],
+      ignoreBinaries: ["etcd"]
     },
     "packages/membership": {
       entry: ["test/support/*.program.ts"],
@@ -43,7 +43,6 @@ export default {
         "fsfreeze",
         "mkfs.ext4",
         "ip",
-        "ldd",
         "mount",
         "nsenter",
         "prlimit",
@@ -66,7 +65,7 @@ export default {
         "src/platform/platformProcess.ts",
         "src/shards/{effectRunner,shardHost}.ts"
       ],
-      ignoreDependencies: ["@nestjs/common", "@nestjs/core", "@nestjs/schedule", "node-cron", "redlock"],
+      ignoreDependencies: ["@nestjs/common", "@nestjs/core", "@nestjs/schedule", "node-cron"],
       ignoreBinaries: ["mount"],
       project: ["**/*.ts"]
     },
@@ -82,7 +81,6 @@ export default {
         "src/stores/replica.ts",
         "src/valkey/agent.ts"
       ],
-      ignoreDependencies: ["redlock"],
       ignoreBinaries: ["fallocate", "ip", "mount", "ss", "umount", "unshare"],
       project: ["**/*.ts"]
     }

@@ -7,7 +7,7 @@ import { Rpc, RpcGroup } from "effect/rpc"
 
 import { Lot, Lots } from "./Lots.ts"
 
-export class Refused extends Schema.TaggedError<Refused>()("Refused", { reason: Schema.String }) {}
+class Refused extends Schema.TaggedError<Refused>()("Refused", { reason: Schema.String }) {}
 
 export const Offer = Schema.Struct({ endsAt: Schema.Finite })
 export const Bid = Schema.Struct({ bidder: Schema.String, price: Schema.Int })

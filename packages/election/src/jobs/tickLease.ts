@@ -41,7 +41,8 @@ export const makeTickLease = (name: string, length: Duration.Duration): TickLeas
       function* (_, claim) {
         if (isOver) return undefined
         const before = claimed
-        const current = (claimed = { store, holder: claim.holder, isAnswered: false as boolean })
+        const current = { store, holder: claim.holder, isAnswered: false }
+        claimed = current
         const epoch = yield* store.takeOver(name, claim)
         current.isAnswered = true
         if (epoch === undefined) claimed = before

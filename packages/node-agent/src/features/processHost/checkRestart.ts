@@ -41,11 +41,9 @@ export const makeCheckRestart = Effect.fnUntraced(function* ({ engine, profiles 
   const { all } = yield* OpenEngines
   const own = Effect.gen(function* () {
     const { tls, username } = all[0]?.login() ?? {}
+    const texts = tls?.[loadedTexts]
     // The file may hold the key too.
-    const chain = yield* Effect.orElseSucceed(
-      certificatesIn("", plainLines(tls?.[loadedTexts]?.cert ?? "")),
-      () => undefined
-    )
+    const chain = yield* Effect.orElseSucceed(certificatesIn("", plainLines(texts?.cert ?? "")), () => undefined)
     return { username, certificate: chain?.join("") }
   })
   yield* identityCall.serve(calls, () => own)

@@ -136,15 +136,15 @@ const play = (
   }
 }
 
-const always = (check: Parameters<typeof play>[2]): void =>
+const always = (check: Parameters<typeof play>[2]): Promise<void> =>
   fc.assert(
     fc.property(history, fc.nat({ max: 2 }), (events, promised) => play(events, promised, check)),
     { numRuns: 500 }
   )
 
 describe("leased quorum properties, over any messages at all", () => {
-  it("a promise never falls, and each one that grew is saved before anything is sent", () => {
-    always((before, after, { effects }) => {
+  it("a promise never falls, and each one that grew is saved before anything is sent", async () => {
+    await always((before, after, { effects }) => {
       assert.isAtLeast(after.acceptor.promised, before.acceptor.promised)
       const saved = effects.findIndex(({ _tag }) => _tag === "Persist")
       const sent = effects.findIndex(({ _tag }) => _tag === "Send")
@@ -156,8 +156,8 @@ describe("leased quorum properties, over any messages at all", () => {
     })
   })
 
-  it("a vote on loan goes to nobody else before it expires or its holder releases it", () => {
-    always((before, after, { event }) => {
+  it("a vote on loan goes to nobody else before it expires or its holder releases it", async () => {
+    await always((before, after, { event }) => {
       const held = activeGrant(before.acceptor, event.nowMillis)
       if (held === undefined) return
       const released = event._tag === "Received" && event.from === held.holder && event.message._tag === "Release"
@@ -168,10 +168,10 @@ describe("leased quorum properties, over any messages at all", () => {
     })
   })
 
-  it("nobody is granted an epoch twice, and none is granted during the wait after a restart", () => {
+  it("nobody is granted an epoch twice, and none is granted during the wait after a restart", async () => {
     const granted = new Map<number, string>()
     let state: LeasedQuorumState | undefined
-    always((before, after, { event, effects }) => {
+    await always((before, after, { event, effects }) => {
       if (before !== state) granted.clear()
       state = after
       for (const effect of effects) {
@@ -188,10 +188,10 @@ describe("leased quorum properties, over any messages at all", () => {
     })
   })
 
-  it("a lease only grows while it is held, never beyond a lease from now, and an epoch that ended is never held again", () => {
+  it("a lease only grows while it is held, never beyond a lease from now, and an epoch that ended is never held again", async () => {
     const ended = new Set<number>()
     let state: LeasedQuorumState | undefined
-    always((before, after, { event }) => {
+    await always((before, after, { event }) => {
       if (before !== state) ended.clear()
       state = after
       const { nowMillis } = event
@@ -214,8 +214,8 @@ describe("leased quorum properties, over any messages at all", () => {
     })
   })
 
-  it("strangers, and messages in the node's own name, change nothing", () => {
-    always((before, after, { event, effects }) => {
+  it("strangers, and messages in the node's own name, change nothing", async () => {
+    await always((before, after, { event, effects }) => {
       if (event._tag !== "Received" || ["b", "c"].includes(event.from)) return
       if (before.role._tag === "Holder" && event.nowMillis >= before.role.validUntilMillis) return
       assert.strictEqual(after, before)
@@ -223,9 +223,9 @@ describe("leased quorum properties, over any messages at all", () => {
     })
   })
 
-  it("while a node rests, a poll would change nothing, and the known leader stays", () => {
+  it("while a node rests, a poll would change nothing, and the known leader stays", async () => {
     let rests = 0
-    always((_, state, { event }) => {
+    await always((_, state, { event }) => {
       const untilMillis = restsUntilMillis(state, event.nowMillis)
       if (untilMillis <= event.nowMillis) return
       rests++
@@ -238,18 +238,18 @@ describe("leased quorum properties, over any messages at all", () => {
     assert.isAbove(rests, 0)
   })
 
-  it("memory is bounded by the members, whatever arrives", () => {
-    always((_before, after) => {
+  it("memory is bounded by the members, whatever arrives", async () => {
+    await always((_before, after) => {
       const known = [after.contacts, after.peers, after.acceptor.released].flatMap((map) => Array.from(map.keys()))
       assert.isTrue(known.every((id) => members.includes(id)))
       if (after.role._tag === "Candidate") assert.isAtMost(after.role.bid.refusedBy.length, 2)
     })
   })
 
-  it("a node leads only with the votes of a majority", () => {
+  it("a node leads only with the votes of a majority", async () => {
     let led = 0
     let lost = 0
-    always((_before, after, { event, effects }) => {
+    await always((_before, after, { event, effects }) => {
       lost += effects.filter(({ _tag }) => _tag === "Lost").length
       if (after.role._tag !== "Holder" || !isLeader(after, event.nowMillis)) return
       led++
