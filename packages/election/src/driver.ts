@@ -13,6 +13,7 @@ export {
   untilCaughtUp
 } from "./engines/members/MembersDriver.ts"
 export type { ReplicaMove } from "./engines/members/core/MembersReading.ts"
+export { expectName } from "./engines/expectName.ts"
 export { count, EngineTls } from "./engines/optionFields.ts"
 export { Validity } from "./engines/raft/Validity.ts"
 export { readPeerChain } from "./engines/raft/certificates.ts"

@@ -1,4 +1,5 @@
 /** Drives the virtual clocks of a process that also uses files, or sockets whose both ends are its own. */
+import { createHook } from "node:async_hooks"
 import { setImmediate as nextTurn, setTimeout as pause } from "node:timers/promises"
 
 import { Effect, type Scope } from "effect"
@@ -26,6 +27,7 @@ const speedMax = 50
 
 const drive = async (): Promise<void> => {
   isDriving = true
+  fileHook.enable()
   const isIdle = makeIdleCheck()
   let leftMillis = speedMax
   while (clocks.size > 0) {
@@ -35,6 +37,8 @@ const drive = async (): Promise<void> => {
     leftMillis -= millis
     if (leftMillis <= 0) leftMillis = await pause(1, speedMax)
   }
+  fileHook.disable()
+  fileJobs.clear()
   isDriving = false
 }
 
@@ -48,6 +52,14 @@ const request = /Req|(Connect|Write|Send|Shutdown)Wrap/
 
 const requestsIn = (active: ReadonlyArray<string>): number => active.filter((name) => request.test(name)).length
 
+/** Node reads or writes a whole file in one job, which it does not list among those requests. */
+const fileJobs = new Set<number>()
+const fileHook = createHook({
+  init: (id, type) => void (type === "FSREQCALLBACK" && fileJobs.add(id)),
+  before: (id) => void fileJobs.delete(id),
+  trackPromises: false
+})
+
 /** Makes a check that the event loop turns once without an event, an open request or a fiber that is about to run. */
 const makeIdleCheck = (): (() => Promise<boolean>) => {
   // A request that an earlier test has left open must not stop the clock.
@@ -58,7 +70,7 @@ const makeIdleCheck = (): (() => Promise<boolean>) => {
     await nextTurn()
     const active = process.getActiveResourcesInfo()
     leftOpen = Math.min(leftOpen, requestsIn(active))
-    if (requestsIn(active) > leftOpen) return pause(1, false)
+    if (requestsIn(active) > leftOpen || fileJobs.size > 0) return pause(1, false)
     return !active.includes("Immediate") && performance.nodeTiming.uvMetricsInfo.events === events
   }
 }

@@ -10,6 +10,7 @@ import { Context, Duration, Effect, Metric, RcMap, Redacted, type Scope, Semapho
 import { ProtocolViolation, TimedOut, Unavailable } from "../ConsensusGroups.ts"
 import { hidePasswords } from "./core/hidePasswords.ts"
 import type { GrpcAnswer } from "./etcd/core/etcdGrpc.ts"
+import { expectName } from "./expectName.ts"
 import { makeGrpcChannel } from "./grpcChannel.ts"
 import { makeHttpChannel } from "./http/httpChannel.ts"
 import { loadUndici, type Undici } from "./http/loadUndici.ts"
@@ -226,7 +227,7 @@ const connectOptions = ({ ca, cert, key, rejectUnauthorized, servername }: Engin
   ...(ca === undefined ? {} : { ca }),
   ...(cert === undefined ? {} : { cert }),
   ...(key === undefined ? {} : { key: Redacted.value(key) }),
-  ...(servername === undefined ? {} : { servername })
+  ...expectName(servername)
 })
 
 /** Times the request; a first one that had to connect only warms the connection and is sent again. */

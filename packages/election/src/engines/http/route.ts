@@ -17,7 +17,9 @@ import type { Undici } from "./loadUndici.ts"
 /** A server, and TLS towards it. */
 export interface HttpServer {
   readonly origin: string
-  readonly tls: Pick<ConnectionOptions, "ca" | "cert" | "key" | "rejectUnauthorized" | "servername"> | undefined
+  readonly tls:
+    | Pick<ConnectionOptions, "ca" | "cert" | "checkServerIdentity" | "key" | "rejectUnauthorized" | "servername">
+    | undefined
   /** Never use a proxy. */
   readonly isDirect: boolean
 }

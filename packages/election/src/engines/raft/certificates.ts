@@ -8,6 +8,7 @@ import { type Duration, Effect, Redacted, Result } from "effect"
 
 import type { MemberSilence } from "../../EngineReading.ts"
 import { silenceOf } from "../core/silenceOf.ts"
+import { expectName } from "../expectName.ts"
 import type { EngineTls } from "../optionFields.ts"
 import type { Validity } from "./Validity.ts"
 
@@ -89,7 +90,7 @@ const handshake = (origin: string, tls: EngineTls | undefined) =>
         host,
         lookup,
         port: Number(port === "" ? 443 : port),
-        servername: tls?.servername ?? (isIP(host) === 0 ? host : undefined),
+        ...expectName(tls?.servername ?? host),
         ca: tls?.ca,
         cert: tls?.cert,
         key: tls?.key && Redacted.value(tls.key),

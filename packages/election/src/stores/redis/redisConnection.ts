@@ -1,13 +1,14 @@
 /**
- * One connection to a Redis or Valkey server. Internal: the lease store and the drivers of `@coterie/rebalancer` share
+ * One connection to a Redis or Valkey server. Internal: the lease store and the drivers of `@coterie/node-agent` share
  * it.
  */
 import { isIP } from "node:net"
 import type { ConnectionOptions } from "node:tls"
 
-import { Effect } from "effect"
+import { Effect, Struct } from "effect"
 import type { Redis } from "ioredis"
 
+import { expectName } from "../../engines/expectName.ts"
 import { describeRedisError } from "./describeRedisError.ts"
 import { namedConnector } from "./namedConnector.ts"
 
@@ -50,9 +51,10 @@ export interface RedisConnection {
  */
 export const connectToRedis = (
   Client: typeof Redis,
-  { closesOn, endpoint, timeoutMillis, tls, ...settings }: RedisSettings,
+  { closesOn, endpoint, timeoutMillis, tls: given, ...settings }: RedisSettings,
   onClose?: () => void
 ): RedisConnection => {
+  const tls = given && { ...Struct.omit(given, ["servername"]), ...expectName(given.servername) }
   const isNamed = "host" in endpoint && isIP(endpoint.host) === 0
   // The shared lookup leaves out an IP version that the machine seems to lack, so an explicit one keeps its own lookup.
   const isShared = isNamed && (settings.family ?? 0) === 0

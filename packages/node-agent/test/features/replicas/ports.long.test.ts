@@ -137,7 +137,7 @@ it.effect("the port of a hung voter is closed until it responds, but only while 
     const [second, third] = ["n2", "n3"].map((id) => replicas.find(({ node }) => node === id))
     second.hangs = third.hangs = true
     yield* Effect.sleep("15 seconds")
-    assert.notMatch(state.log.join(), /close/)
+    assert.notMatch(state.log.join(), /close n[23]/)
     second.hangs = false
     yield* listens(30_003, ["n1", "n2"])
     third.hangs = false

@@ -106,13 +106,12 @@ describe("contenders for a lease", () => {
     )
   })
 
-  it("do lead in the middle of the faults, so that the first property says something", () => {
-    const led = fc
-      .sample(fc.tuple(fc.integer(), fc.array(fault, { minLength: 40, maxLength: 80 })), {
-        seed: 1,
-        numRuns: 50
-      })
-      .map(([seed, story]) => live(seed, story).led.length)
+  it("do lead in the middle of the faults, so that the first property says something", async () => {
+    const stories = await fc.sample(fc.tuple(fc.integer(), fc.array(fault, { minLength: 40, maxLength: 80 })), {
+      seed: 1,
+      numRuns: 50
+    })
+    const led = stories.map(([seed, story]) => live(seed, story).led.length)
     assert.isAbove(Math.max(...led), 3)
   })
 

@@ -79,8 +79,9 @@ export const makeNatsClient = (options: NatsOptions, hooks: NatsHooks): Effect.E
       survey: makeSurvey(connections, options, hooks),
       ping,
       local: connections
-        .use({ address: local, account: "own" }, options.statusTimeout, async ({ info }, account) => ({
+        .use({ address: local, account: "own" }, options.statusTimeout, async ({ info }, account, greeting) => ({
           ...info,
+          connect_urls: info?.connect_urls ?? greeting.connect_urls ?? [],
           remote_account: account
         }))
         .pipe(Effect.flatMap(decodeServerInfo))

@@ -1,6 +1,6 @@
 /** Connections to NATS servers by address and account: opened when first used, replaced when they broke or fell silent. */
 import { ProtocolViolation, Unauthorized, Unavailable } from "@coterie/election"
-import { type EngineTls, type Silence, within } from "@coterie/election/driver"
+import { type EngineTls, expectName, type Silence, within } from "@coterie/election/driver"
 import {
   connect,
   credsAuthenticator,
@@ -10,7 +10,7 @@ import {
 } from "@nats-io/transport-node"
 import { Data, Deferred, Duration, Effect, RcMap, Redacted, type Scope, Semaphore } from "effect"
 
-import { decodeServerInfo, greet, parseAddress, readRefusal, type ServerInfo } from "./greeting.ts"
+import { decodeServerInfo, greet, readRefusal, type ServerInfo } from "./greeting.ts"
 import type { NatsAuth, NatsOptions } from "./NatsOptions.ts"
 
 /** No server is subscribed to the subject. */
@@ -26,7 +26,7 @@ export interface LineKey {
 }
 
 /** What to do with a connection; `account` is the name that the server gave the account it belongs to. */
-export type Call<A> = (connection: NatsConnection, account: string | undefined) => Promise<A>
+export type Call<A> = (connection: NatsConnection, account: string | undefined, greeting: ServerInfo) => Promise<A>
 
 /** Connections by address and account. */
 export interface Connections {
@@ -69,6 +69,8 @@ interface Open {
   readonly connection: NatsConnection
   /** Kept from the welcome: what the server says later, about servers that come and go, leaves it out. */
   readonly account: string | undefined
+  /** Under TLS, the client drops the addresses in it, and an older server never repeats them. */
+  readonly greeting: ServerInfo
   /** Done when the connection ended. */
   readonly ended: Deferred.Deferred<void>
   /** Calls in progress. */
@@ -118,12 +120,13 @@ const lineConnection = (line: Line, options: NatsOptions): Effect.Effect<Open, N
     if (line.open !== undefined && !line.open.connection.isClosed()) return Effect.succeed(line.open)
     retire(line)
     return greet(line.address).pipe(
-      Effect.flatMap((greeting) => dial(line, options, greeting)),
-      Effect.flatMap((connection) =>
+      Effect.bindTo("greeting"),
+      Effect.bind("connection", ({ greeting }) => dial(line, options, greeting)),
+      Effect.flatMap(({ connection, greeting }) =>
         decodeServerInfo(connection.info).pipe(
           Effect.tapError(() => Effect.sync(() => close(connection))),
           Effect.map(({ remote_account: account }) => {
-            const open: Open = { connection, account, ended: Deferred.makeUnsafe(), users: 0 }
+            const open: Open = { connection, account, greeting, ended: Deferred.makeUnsafe(), users: 0 }
             const end = () => void Deferred.doneUnsafe(open.ended, Effect.void)
             connection.closed().then(end, end)
             return (line.open = open)
@@ -138,7 +141,7 @@ const dial = (key: LineKey, options: NatsOptions, greeting: ServerInfo) =>
     try: async (signal) => {
       const connection = await connect({
         ...connectOptions(key, options),
-        ...(wantsTls(options, greeting) ? { tls: tlsOptions(options.tls, key.address) } : {})
+        ...(wantsTls(options, greeting) ? { tls: tlsOptions(options.tls) } : {})
       })
       // Whoever asked has gone.
       if (signal.aborted) close(connection)
@@ -159,7 +162,6 @@ const connectOptions = ({ account, address }: LineKey, options: NatsOptions): No
   name: clientName,
   // This address or none: another server would answer for itself.
   reconnect: false,
-  ignoreClusterUpdates: true,
   noAsyncTraces: true,
   timeout: Math.ceil(Duration.toMillis(options.statusTimeout)),
   ...authOptions(account === "own" ? options.auth : options.system)
@@ -177,20 +179,18 @@ const authOptions = (auth: NatsAuth | undefined): NodeConnectionOptions => {
     : { user: auth.username, pass: Redacted.value(auth.password) }
 }
 
-const tlsOptions = (tls: EngineTls | undefined, address: string) => ({
-  // The client passes no name for an IP address, and Node would then expect `localhost`.
-  host: parseAddress(address).host,
+const tlsOptions = (tls: EngineTls | undefined) => ({
   ...(tls?.ca === undefined ? {} : { ca: tls.ca }),
   ...(tls?.cert === undefined ? {} : { cert: tls.cert }),
   ...(tls?.key === undefined ? {} : { key: Redacted.value(tls.key) }),
-  ...(tls?.servername === undefined ? {} : { servername: tls.servername }),
+  ...expectName(tls?.servername),
   rejectUnauthorized: tls?.rejectUnauthorized ?? true
 })
 
-const callOver = <A>({ account, connection, ended }: Open, call: Call<A>) => {
+const callOver = <A>({ account, connection, ended, greeting }: Open, call: Call<A>) => {
   const address = connection.getServer()
   return Effect.raceFirst(
-    Effect.tryPromise({ try: () => call(connection, account), catch: (cause) => silenceOf(cause, address) }),
+    Effect.tryPromise({ try: () => call(connection, account, greeting), catch: (cause) => silenceOf(cause, address) }),
     Effect.flatMap(Deferred.await(ended), () =>
       Effect.fail(new Unavailable({ detail: `${address}: the connection ended` }))
     )

@@ -1,4 +1,3 @@
-import { firstLoadOf, fullness, type Layout, missingCopies } from "../model/layout.ts"
 /**
  * Spreads the new copies of empty and tiny shards by their number, because their loads say nothing yet.
  *
@@ -10,6 +9,7 @@ import { firstLoadOf, fullness, type Layout, missingCopies } from "../model/layo
  * neighbouring ids, so the tiny shards around those that lack a copy count as placed already. Counting all tiny shards
  * would send the whole topic to a node that has just joined.
  */
+import { firstLoadOf, fullness, type Layout, missingCopies } from "../model/layout.ts"
 import { mayHold } from "../model/rules.ts"
 import { type bestHome, randomBelow } from "../model/search.ts"
 
