@@ -4,7 +4,7 @@
  */
 import { execFileSync } from "node:child_process"
 import { cpSync, linkSync, mkdirSync, mkdtempSync, realpathSync, writeFileSync } from "node:fs"
-import { dirname, join } from "node:path"
+import { basename, dirname, join } from "node:path"
 
 import { type Running, startProcess } from "../AgentProcess.ts"
 import { builtExecutable } from "./builtExecutable.ts"
@@ -41,7 +41,8 @@ export const makeBareRoot = async (): Promise<BareRoot> => {
   linkSync(executable, join(root, "bin/coterie"))
   const tools = ["/bin/sh", "/bin/sleep"]
   for (const file of new Set([...tools, ...[executable, ...tools].flatMap(librariesOf)]))
-    cpSync(realpathSync(file), join(root, file))
+    // The root has no cache of the linker, so a library of another toolchain goes where the linker looks anyway.
+    cpSync(realpathSync(file), join(root, /^\/(bin|lib|usr\/lib)/.test(file) ? file : `/lib/${basename(file)}`))
   return {
     outside: (path) => join(root, path),
     start: (words, environment) =>

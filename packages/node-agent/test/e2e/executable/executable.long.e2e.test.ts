@@ -62,7 +62,7 @@ describe.skipIf(!canRun)("the single executable, in a read-only root without Nod
   it("needs only the libraries that the manual names", () => {
     assert.deepStrictEqual(fs.readdirSync(root.outside("/bin")), ["coterie", "sh", "sleep"])
     for (const library of librariesOf(root.outside("/bin/coterie")))
-      assert.match(basename(library), /^(ld-linux.*|lib(c|dl|m|pthread|gcc_s|stdc\+\+))\.so/)
+      assert.match(basename(library), /^(ld-linux.*|lib(atomic|c|dl|m|pthread|gcc_s|stdc\+\+))\.so/)
   })
 
   it.live("checks an etcd, writes its agents' files, and restarts its members", () =>

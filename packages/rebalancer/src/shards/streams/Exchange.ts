@@ -1,6 +1,7 @@
 /** One forwarded request at the front, from the call to its owner until the channel closes. */
 import { type ClientRequest, type IncomingMessage, request as httpRequest, type ServerResponse } from "node:http"
 import type { Socket } from "node:net"
+import type { Duplex } from "node:stream"
 import { finished } from "node:stream"
 import { clearTimeout, setImmediate, setTimeout } from "node:timers"
 
@@ -11,7 +12,7 @@ import type { Peer } from "../calls/Channel.ts"
 import { ChannelSocket } from "./ChannelSocket.ts"
 import type { ConnectionAnswer, ConnectionQuestion } from "./connectionMessages.ts"
 import { watchClient } from "./watchClient.ts"
-import { type RequestHead, writeBody, writeUpgradeBody } from "./writeRequest.ts"
+import { type RequestHead, writeBody } from "./writeRequest.ts"
 import { hangUp, refuse, responseHead, writeInterim, writeResponse } from "./writeResponse.ts"
 
 /** What `forward` was given. */
@@ -20,7 +21,8 @@ interface Forwarded {
   readonly head: RequestHead
   readonly request: IncomingMessage
   readonly response: ServerResponse
-  readonly isUpgrade: boolean
+  /** For an upgrade: the client's bytes that follow the body. */
+  readonly upgrade: Duplex | undefined
 }
 
 /** The owner closes when its handler is done. A handler that never ends a complete response is told to after this time. */
@@ -55,7 +57,7 @@ export class Exchange {
     this.#unwatch = watchClient(this.#client, {
       onEnd: () => {
         // A TLS socket would end itself, and the response would be lost.
-        if (!forwarded.isUpgrade) this.#client.allowHalfOpen = true
+        if (forwarded.upgrade === undefined) this.#client.allowHalfOpen = true
         this.#endWhenDone()
       },
       onClose: () => this.#onClientClosed()
@@ -86,7 +88,7 @@ export class Exchange {
   }
 
   #relay(owner: ChannelSocket): void {
-    const { head, isUpgrade, request, response } = this.#forwarded
+    const { head, request, response, upgrade } = this.#forwarded
     const parser = responseParser(head, owner)
     parser.on("error", (error) => this.#owner === owner && this.#onNoResponse(error))
     parser.on("information", (interim) => writeInterim(interim, response))
@@ -97,17 +99,17 @@ export class Exchange {
     }
     owner.cork()
     owner.write(head.text, "latin1")
-    if (isUpgrade) {
-      const stopBody = writeUpgradeBody(request, head, owner)
+    // Until the owner has agreed, its server would take the bytes after the body for a request that the front has not seen.
+    if (upgrade !== undefined)
       parser.on(
         head.method === "CONNECT" ? "connect" : "upgrade",
         (incoming: IncomingMessage, _: unknown, first: Buffer) => {
-          stopBody()
           this.#tunnel(incoming, first, owner)
+          if (this.#isRequestSent) upgrade.pipe(owner)
+          else request.once("end", () => upgrade.pipe(owner))
         }
       )
-      onSent()
-    } else writeBody(request, head, owner, onSent)
+    writeBody(request, head, owner, onSent)
     owner.uncork()
   }
 
@@ -130,7 +132,7 @@ export class Exchange {
     this.#begin("tunnel")
     this.#client.write(responseHead(incoming), "latin1")
     this.#client.write(first)
-    this.#client.pipe(owner).pipe(this.#client)
+    owner.pipe(this.#client)
     if (this.#outcome !== undefined) closeAfterLastByte(this.#client)
   }
 
@@ -158,10 +160,11 @@ export class Exchange {
 
   /** A client that has sent and received everything may go while the owner is still reading. */
   #onClientClosed(): void {
-    const { isUpgrade, request } = this.#forwarded
-    const isDone = isUpgrade
-      ? this.#reply === "tunnel" && this.#client.readableEnded && this.#client.writableFinished
-      : this.#reply === "ended" && request.complete
+    const { request, upgrade } = this.#forwarded
+    const isDone =
+      upgrade !== undefined
+        ? this.#reply === "tunnel" && this.#client.readableEnded && this.#client.writableFinished
+        : this.#reply === "ended" && request.complete
     if (!isDone) this.#abort?.()
   }
 

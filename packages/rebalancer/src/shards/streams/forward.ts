@@ -17,8 +17,8 @@ import { hasContinued, refuse, responseOn } from "./writeResponse.ts"
  *
  * Pipelined requests may start in any order. The limits on headers of both servers apply, and the owner's `rawHeaders`
  * lacks the repetitions that Node drops from `headers`. Until the owner has accepted an upgrade, it gets only the
- * request, and a body that has a `Content-Length`. A refused upgrade closes the connection. If the connection breaks
- * after the response, a body that is still being read fails with `ECONNRESET`.
+ * request and its body. A refused upgrade closes the connection. If the connection breaks after the response, a body
+ * that is still being read fails with `ECONNRESET`.
  */
 export interface Forward {
   (key: string, request: IncomingMessage, response: ServerResponse): void
@@ -31,7 +31,7 @@ export const makeForward =
   (key: string, request: IncomingMessage, target: ServerResponse | Duplex, firstBytes?: Uint8Array) => {
     if (target.destroyed || request.socket.destroyed) return
     const isUpgrade = !("writeHead" in target)
-    if (isUpgrade && firstBytes !== undefined) target.unshift(firstBytes)
+    if (isUpgrade) target.on("error", () => undefined).unshift(firstBytes ?? Buffer.of())
     const response = isUpgrade ? responseOn(request) : target
     const mistake = mistakeIn(key, request)
     if (mistake !== undefined) return refuse(response, 500, mistake)
@@ -41,7 +41,7 @@ export const makeForward =
     } catch (thrown) {
       return refuse(response, 400, `the request cannot be forwarded: ${describeThrown(thrown)}`)
     }
-    new Exchange(caller, { key, head, request, response, isUpgrade }).send()
+    new Exchange(caller, { key, head, request, response, upgrade: isUpgrade ? target : undefined }).send()
   }
 
 const mistakeIn = (key: string, request: IncomingMessage): string | undefined => {

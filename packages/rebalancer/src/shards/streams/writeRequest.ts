@@ -83,28 +83,3 @@ export const writeBody = (
   request.on("data", write).once("end", end).resume()
   if (arrived instanceof Uint8Array || typeof arrived === "string") write(arrived)
 }
-
-/**
- * Node leaves the body of an upgrade on the socket. Passes on just that many bytes: until the owner has agreed to the
- * upgrade, its server would take further ones for a request that the front has not seen. Returns how to stop.
- */
-export const writeUpgradeBody = ({ socket }: IncomingMessage, { body }: RequestHead, owner: Writable): (() => void) => {
-  if (body === 0 || body === "chunked") return () => undefined
-  let left = body
-  const resume = () => socket.resume()
-  const write = (bytes: Buffer): void => {
-    const part = bytes.subarray(0, left)
-    left -= part.length
-    if (!owner.write(part) || left === 0) socket.pause()
-    if (left > 0) return
-    stop()
-    socket.unshift(bytes.subarray(part.length))
-  }
-  const stop = (): void => {
-    socket.off("data", write)
-    owner.off("drain", resume)
-  }
-  owner.on("drain", resume)
-  socket.on("data", write)
-  return stop
-}
