@@ -31,7 +31,7 @@ for (const [reason, same] of Map.groupBy(allowed, ({ reason = "no reason given" 
 }
 
 const print = (heading: string, message: string) => {
-  const ours = message.split("\n").filter((line) => !line.includes("/node_modules/"))
+  const ours = message.split("\n").filter((line) => !/^\s+at .*\/node_modules\//.test(line))
   console.log(`\n${heading}\n${ours.slice(0, 20).join("\n")}`)
 }
 for (const report of firstFiles) {

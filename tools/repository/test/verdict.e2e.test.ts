@@ -122,7 +122,7 @@ it("a global setup that fails is red and named", () => {
   // End-to-end files need the bundled programs, which this directory lacks.
   const { passes, summary } = ci(8, { "agent.e2e": `it("passes", () => {})` })
   assert.deepStrictEqual(passes, [false, false], summary)
-  assert.include(summary, `the run "all" did not finish`)
+  assert.match(summary, /UNHANDLED ERROR[^]*bundlePrograms/)
 })
 
 it("four files that would pass the second time are red", () => {

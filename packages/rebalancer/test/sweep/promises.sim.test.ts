@@ -13,8 +13,8 @@ it(
   { timeout: 1_800_000 + 1000 * numRuns },
   () =>
     fc.assert(
-      fc.property(anyCluster, anySettings, anyScenario, async (...input) =>
-        assert.strictEqual((await followLoop(...input))._tag, "Skipped")
+      fc.property(anyCluster, anySettings, anyScenario, async (cluster, settings, scenario) =>
+        assert.strictEqual((await followLoop(cluster, settings, scenario))._tag, "Skipped")
       ),
       // A case that never rests takes seconds, so shrinking it would take hours.
       { numRuns, examples, endOnFailure: true }
