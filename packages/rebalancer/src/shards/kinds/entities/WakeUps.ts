@@ -7,7 +7,8 @@
  */
 import { type Alarm, makeAlarm } from "@coterie/membership/internal/alarm"
 import type { Clock } from "effect"
-import TinyQueue from "tinyqueue"
+
+import { EarliestFirst } from "../../core/EarliestFirst.ts"
 
 /** How far ahead wake-ups are kept. A later load finds the others. */
 export const horizonMillis = 600_000
@@ -45,10 +46,7 @@ export class WakeUps {
   readonly #clock: Clock.Clock
   readonly #wake: Wake
   readonly #byKey = new Map<string, WakeUp>()
-  readonly #queue = new TinyQueue<{ readonly atMillis: number; readonly wakeUp: WakeUp }>(
-    [],
-    (one, other) => one.atMillis - other.atMillis
-  )
+  readonly #queue = new EarliestFirst<{ readonly atMillis: number; readonly wakeUp: WakeUp }>()
   readonly #timer: Alarm
   #running = 0
   #retrying = 0
