@@ -46,7 +46,7 @@ export const emitLibrary = async (folder: string, dir: string): Promise<void> =>
     input: Object.fromEntries(entries.map((file) => [file.slice("src/".length, -".ts".length), join(cwd, file)])),
     tsconfig: join(cwd, "tsconfig.src.json"),
     platform: "node",
-    // Syntax that this Node lacks, such as `await using`, would import a helper that users do not have. A test finds that.
+    // Syntax that this Node lacks would import a helper that users do not have. A test finds that.
     transform: { target: "node26" },
     external: (id) => !id.startsWith(".") && !isAbsolute(id),
     // An import of nothing but types then loads no module.

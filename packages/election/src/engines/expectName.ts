@@ -2,7 +2,10 @@
 import { isIP } from "node:net"
 import type { ConnectionOptions } from "node:tls"
 
-/** Node refuses an IP address as `servername`, because a client may not send one. A certificate may still name it. */
+/**
+ * The TLS options that require the server's certificate to have this host name or IP address. Node refuses an IP
+ * address as `servername`, because a client may not send one.
+ */
 export const expectName = (name: string | undefined): Pick<ConnectionOptions, "checkServerIdentity" | "servername"> => {
   if (name === undefined) return {}
   if (isIP(name) === 0) return { servername: name }

@@ -137,6 +137,7 @@ it.effect("the port of a hung voter is closed until it responds, but only while 
     const [second, third] = ["n2", "n3"].map((id) => replicas.find(({ node }) => node === id))
     second.hangs = third.hangs = true
     yield* Effect.sleep("15 seconds")
+    // n1 responds but has no quorum, so its port may close as that of an isolated replica.
     assert.notMatch(state.log.join(), /close n[23]/)
     second.hangs = false
     yield* listens(30_003, ["n1", "n2"])

@@ -2,9 +2,8 @@
  * Sends single commands to single servers, each over one connection that is opened when first used and replaced when it
  * broke or the credentials changed.
  */
-import { expectName } from "@coterie/election/driver"
 import { connectToRedis, type RedisConnection, type RedisSettings } from "@coterie/election/internal/redisConnection"
-import { Duration, Effect, Equal, Redacted, Schema, type Scope, Struct } from "effect"
+import { Duration, Effect, Equal, Redacted, Schema, type Scope } from "effect"
 
 import { endpointOf } from "./core/replies.ts"
 import type { ValkeyOptions } from "./ValkeyOptions.ts"
@@ -79,10 +78,6 @@ export const settingsFor = (address: string, { password, timeout, tls, username 
   endpoint: endpointOf(address),
   username,
   password: password && Redacted.value(password),
-  tls: tls && {
-    ...Struct.omit(tls, ["servername"]),
-    ...expectName(tls.servername),
-    key: tls.key && Redacted.value(tls.key)
-  },
+  tls: tls && { ...tls, key: tls.key && Redacted.value(tls.key) },
   timeoutMillis: Duration.toMillis(timeout)
 })
