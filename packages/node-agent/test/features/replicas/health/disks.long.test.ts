@@ -53,7 +53,10 @@ it.effect("no replica is suspended while it follows, still commits, or has no so
     yield* staysRunning("it follows", { [follower.node]: late })
     yield* staysRunning("another disk hangs too", { [leader.node]: late, [follower.node]: late })
     state.applied = 0
-    yield* staysRunning("it commits", { [leader.node]: late }, () => void (state.applied += 1))
+    const commit = () => void (state.applied += 1)
+    // The commits resume before the other disk does. Otherwise the leader would be hung in between.
+    yield* staysRunning("another disk still hangs", state.faults, commit)
+    yield* staysRunning("it commits", { [leader.node]: late }, commit)
     follower.timesOut = true
     yield* staysRunning("another voter does not respond", { [leader.node]: late })
     follower.timesOut = false
