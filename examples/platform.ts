@@ -1,6 +1,6 @@
 /**
  * A custom host: this program runs on every node of a platform with a replicated etcd for each tenant. You start and stop the processes,
- * and Coterie decides where they belong. docs/developers/platform.md explains it.
+ * and Coterie decides where they belong. docs/developers/custom-host.md explains it.
  *
  *   node examples/platform.ts agent --config n1.json
  *   node examples/platform.ts create acme n1.json      # on one node, once for each tenant

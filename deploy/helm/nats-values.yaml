@@ -1,4 +1,4 @@
-# Values for the official chart of NATS that put an agent into each server's pod. They assume the release name `nats`. See docs/reference/kubernetes.md.
+# Values for the official chart of NATS that put an agent into each server's pod. They assume the release name `nats`. See docs/operators/kubernetes.md.
 # NATS reads the passwords as values of its configuration: use letters and digits, and begin with a letter.
 #
 #   coterie keyring generate | kubectl create secret generic coterie-nats --from-file=keys=/dev/stdin \

@@ -1,4 +1,4 @@
-# Three nodes of rqlite, each with an agent in its pod. See docs/reference/kubernetes.md.
+# Three nodes of rqlite, each with an agent in its pod. See docs/operators/kubernetes.md.
 #
 #   coterie keyring generate | kubectl create secret generic coterie-rqlite --from-file=keys=/dev/stdin
 #   agents=$(openssl rand -hex 24) app=$(openssl rand -hex 24)

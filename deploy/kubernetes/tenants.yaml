@@ -1,4 +1,4 @@
-# examples/tenants.ts as a Deployment. See docs/reference/kubernetes.md.
+# examples/tenants.ts as a Deployment. See docs/operators/kubernetes.md.
 #
 #   kubectl create secret generic tenants --from-literal=secret="$(openssl rand -base64 32)"
 #   kubectl apply --filename tenants.yaml

@@ -1,4 +1,4 @@
-/** "Unknown means no" has exactly the exceptions that docs/reference/safety-checks.md lists. */
+/** "Unknown means no" has exactly the exceptions that docs/how-it-works/diagnosis.md lists. */
 import { globSync, readFileSync } from "node:fs"
 import { join } from "node:path"
 
@@ -9,7 +9,7 @@ import { suites } from "./suites.ts"
 
 const root = join(import.meta.dirname, "../../../..")
 const [, section] = /^## What may stay unchecked$(.*?)^## /ms.exec(
-  readFileSync(join(root, "docs/reference/safety-checks.md"), "utf8")
+  readFileSync(join(root, "docs/how-it-works/diagnosis.md"), "utf8")
 )
 
 /** Each quoted fact, as the pieces around its "…". */

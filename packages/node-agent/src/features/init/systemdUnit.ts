@@ -1,5 +1,5 @@
 /** The text of deploy/systemd/coterie.service, which the program does not ship. A test keeps the two equal. */
-export const systemdUnit: string = `# The Coterie agent. docs/operators/deploy.md has the steps to install it; make changes with \`systemctl edit coterie\`.
+export const systemdUnit: string = `# The Coterie agent. docs/operators/agents.md has the steps to install it; make changes with \`systemctl edit coterie\`.
 [Unit]
 Description=Coterie agent
 Wants=network-online.target

@@ -8,8 +8,7 @@ import { assert, it } from "@effect/vitest"
 import { eventually } from "../AgentProcess.ts"
 import { openSite, sectionsOf } from "./site.ts"
 
-/** The test of the tenants' guide types that section, on both engines. */
-const sections = sectionsOf("platform", "machines", "recover").filter(({ title }) => title !== "Add two tenants")
+const sections = sectionsOf("platform", "machines", "recover")
 
 const suite = "the guide to a platform"
 const gates = [

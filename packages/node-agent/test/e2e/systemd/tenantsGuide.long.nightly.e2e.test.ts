@@ -67,8 +67,8 @@ it.skipIf(gates.some(({ available }) => !available)).each(["etcd", "rqlite"])(
       assert.isTrue(works(output), `${commands}\n${output}`)
       return output
     }
-    const follow = async (title, page = "tenants") => {
-      for (const [, commands, shown] of blocksOf(page, title, engine)) await run(commands, shown)
+    const follow = async (title) => {
+      for (const [, commands, shown] of blocksOf("tenants", title, engine)) await run(commands, shown)
     }
     const opens = async (holder, group) => written.test((await type(`${write(holder, group)}\n`)).trim())
 
@@ -76,7 +76,7 @@ it.skipIf(gates.some(({ available }) => !available)).each(["etcd", "rqlite"])(
     await run(init[1].replace("etcd", engine))
     await run(start[1])
     await run("coterie replicas | grep -c ' up '", "3\n")
-    await follow("Add two tenants", "platform")
+    await follow("Add two tenants")
     await run(
       "unset ETCDCTL_CERT ETCDCTL_KEY; globex=$(coterie group address globex); initech=$(coterie group address initech)"
     )

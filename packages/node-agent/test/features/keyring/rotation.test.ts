@@ -1,5 +1,5 @@
 /**
- * The rotation of docs/reference/kubernetes.md, with agents that are replaced as pods are: one by one, each with only
+ * The rotation of docs/operators/kubernetes.md, with agents that are replaced as pods are: one by one, each with only
  * the keys in the Secret.
  */
 import { readFileSync } from "node:fs"
@@ -16,7 +16,7 @@ import { AgentServices, builtInAgent } from "../../builtInAgent.ts"
 import { eventually } from "../../swimFleet.ts"
 import { temporaryFolder } from "../../temporaryFolder.ts"
 
-const manual = readFileSync(join(import.meta.dirname, "../../../../../docs/reference/kubernetes.md"), "utf8")
+const manual = readFileSync(join(import.meta.dirname, "../../../../../docs/operators/kubernetes.md"), "utf8")
 const keys: Record<string, string> = { "old.key": newSwimKey(), "new.key": newSwimKey() }
 const rounds = [...manual.matchAll(/round((?: \w+\.key)+)/g)].map(([, files]) =>
   files

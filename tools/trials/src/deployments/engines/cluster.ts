@@ -32,10 +32,8 @@ const nodeTimeoutMillis = 5000
 const isUneven = (site: Site): boolean => site.has("uneven-shards", "expiring-data", "polled-queue")
 
 const linesOf = (site: Site, { advertised, host, port }: Node): ReadonlyArray<string> => {
-  const [permissions = []] = manualPermissions(
-    site,
-    site.has("redis-8") ? "reference/valkey.md" : "operators/valkey.md"
-  )
+  const [ofValkey = [], ofRedis = []] = manualPermissions(site, "operators/valkey.md")
+  const permissions = site.has("redis-8") ? ofRedis : ofValkey
   const isNamed = advertised === host.name
   return [
     "cluster-enabled yes",
