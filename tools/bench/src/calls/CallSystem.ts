@@ -1,22 +1,21 @@
-/** What every system in the benchmark of calls does: the same small question, and the same handler. */
+/** What every system in the benchmarks of calls does: it serves one method, and calls it. */
+import type { Draw } from "@coterie/tools-trials/harness/randomNumbers"
+import type { Schema } from "effect"
 
-/** A small question. */
-export interface Question {
+/** A request or a reply. The account is the key that routes a call. */
+export interface Message {
   readonly account: string
-  readonly amount: number
 }
 
-/** Its answer. */
-export interface Answer {
-  readonly account: string
-  readonly balance: number
+export interface Method<Request extends Message = Message, Reply extends Message = Message> {
+  readonly request: Schema.Codec<Request, unknown>
+  readonly reply: Schema.Codec<Reply, unknown>
+  /** Draws a request. `size` is its number of rows, if it has rows. */
+  draw(this: void, draw: Draw, account: string, size: number): Request
+  /** The handler is async, as most real handlers are. */
+  handle(this: void, request: Request): Promise<Reply>
+  isReply(this: void, request: Request, reply: Reply): boolean
 }
-
-/** The handler. It is async, as most real handlers are. */
-export const handle = async ({ account, amount }: Question): Promise<Answer> => ({
-  account,
-  balance: amount + 1
-})
 
 /** Where the two processes meet; each system uses what it needs. */
 export interface Place {
@@ -29,11 +28,11 @@ export interface Place {
 }
 
 /** Makes one call. */
-export type Call = (question: Question) => Promise<Answer>
+export type Call = (question: Message) => Promise<Message>
 
 /** The two ends of a system. Both last until their process is killed. */
 export interface CallSystem {
   /** Resolves when a caller may start. `onLost` is called for each shard that this process loses. */
-  readonly serve: (place: Place, onLost: () => void) => Promise<unknown>
-  readonly connect: (place: Place) => Promise<Call>
+  readonly serve: (place: Place, method: Method, onLost: () => void) => Promise<unknown>
+  readonly connect: (place: Place, method: Method) => Promise<Call>
 }

@@ -2,19 +2,15 @@
  * Calls between two processes on one machine: Coterie beside plain HTTP, Effect's RPC and cluster, and a bare socket as
  * the limit.
  */
-import { mkdtempSync, rmSync } from "node:fs"
-import { tmpdir } from "node:os"
-import { join } from "node:path"
 import { setTimeout as sleep } from "node:timers/promises"
 
-import { freePorts, selfSigned, startPostgres } from "@coterie/tools-engines"
 import { CommandError } from "@coterie/tools-trials/harness/CommandError"
 import { markdownTable } from "@coterie/tools-trials/harness/table"
 import { Effect } from "effect"
 
-import { forkProgram } from "../harness/forkProgram.ts"
-import type { Burst, EndSettings, Order, Steady, Strain } from "./callProcess.ts"
+import type { Burst, Steady, Strain } from "./callProcess.ts"
 import { callSystems, type SystemName } from "./callSystems.ts"
+import { concurrency, startPair } from "./startPair.ts"
 
 /** The median round of one system. */
 export interface CallsRow {
@@ -37,33 +33,13 @@ export interface CallsReport {
 
 const coterie: SystemName = "Coterie, sealed"
 const http: SystemName = "`node:http` with keep-alive"
-const concurrency = 64
 const burstCalls = 10_000
 /** Leases are renewed this often, so a shorter stall makes no renewal miss its turn. */
 const renewalMillis = 1000
 
-const startEnd = (settings: EndSettings) =>
-  Effect.map(forkProgram<Order>(new URL("callProcess.ts", import.meta.url), settings), ({ ask }) => ask)
-
-const startPair = Effect.fnUntraced(function* (system: SystemName) {
-  const folder = yield* Effect.acquireRelease(
-    Effect.sync(() => mkdtempSync(join(tmpdir(), "coterie-calls-"))),
-    (path) => Effect.sync(() => rmSync(path, { recursive: true, force: true }))
-  )
-  const [port = 0] = yield* Effect.promise(() => freePorts(1))
-  const database = system === "Effect Cluster" ? (yield* startPostgres()).url : ""
-  const keys = system.endsWith("with TLS") ? yield* selfSigned : undefined
-  const place = { folder, port, database, ...(keys && { tls: { key: keys.key, cert: keys.certificate } }) }
-  const owner = yield* startEnd({ system, role: "owner", place })
-  const caller = yield* startEnd({ system, role: "caller", place })
-  // Opens connections, and waits for Effect's cluster to place its shards.
-  yield* caller({ _tag: "Burst", calls: concurrency })
-  return { owner, caller }
-})
-
 /** The systems take turns within each round, so that a change in the machine's load hits all alike. */
 const measureSteady = Effect.fnUntraced(function* (systems: ReadonlyArray<SystemName>, rounds: number, millis: number) {
-  const pairs = yield* Effect.forEach(systems, startPair)
+  const pairs = yield* Effect.forEach(systems, (system) => startPair(system, "deposit"))
   const round = (concurrency: number) =>
     Effect.forEach(pairs, ({ caller }) => caller<Steady>({ _tag: "Steady", concurrency, millis }))
   const medians = Effect.fnUntraced(function* (concurrency: number) {
@@ -81,7 +57,7 @@ const measureSteady = Effect.fnUntraced(function* (systems: ReadonlyArray<System
 
 /** In fresh processes, so that the peak of memory is that of the burst. */
 const measureBurst = Effect.gen(function* () {
-  const { caller, owner } = yield* startPair(coterie)
+  const { caller, owner } = yield* startPair(coterie, "deposit")
   const strains = Effect.forEach([caller, owner], (end) => end<Strain>({ _tag: "Strain" }))
   const before = yield* strains
   // A stall is measured from the first tick after a reset, and up to the tick after it.

@@ -3,7 +3,7 @@ import { join } from "node:path"
 
 import { runShards } from "@coterie/rebalancer/runShards"
 
-import { type Answer, type CallSystem, handle, type Place, type Question } from "../CallSystem.ts"
+import type { CallSystem, Message, Place } from "../CallSystem.ts"
 
 const optionsAt = ({ folder }: Place) => ({
   name: "bench",
@@ -13,8 +13,8 @@ const optionsAt = ({ folder }: Place) => ({
 
 /** Coterie. */
 export const system: CallSystem = {
-  serve: async (place, onLost) => {
-    const shards = await runShards<Question, Answer>({
+  serve: async (place, { handle }, onLost) => {
+    const shards = await runShards<Message, Message>({
       ...optionsAt(place),
       run: (_, { answer, signal }) => {
         signal.addEventListener("abort", onLost)
@@ -24,7 +24,7 @@ export const system: CallSystem = {
     await shards.ready()
   },
   connect: async (place) => {
-    const shards = await runShards<Question, Answer>(optionsAt(place))
+    const shards = await runShards<Message, Message>(optionsAt(place))
     await shards.ready()
     return (question) => shards.call(question.account, question)
   }

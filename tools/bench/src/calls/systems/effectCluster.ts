@@ -4,35 +4,37 @@ import { PgClient } from "@effect/sql-pg"
 import { Effect, Layer, Option, Redacted, Scope } from "effect"
 import { Entity, RunnerAddress } from "effect/cluster"
 
-import { type CallSystem, handle, type Place, type Question } from "../CallSystem.ts"
-import { Deposit } from "./deposit.ts"
+import type { CallSystem, Message, Method, Place } from "../CallSystem.ts"
+import { rpcOf } from "./rpcOf.ts"
 
-const Account = Entity.make("Account", [Deposit])
+const entityOf = (method: Method) => Entity.make("Account", [rpcOf(method)])
 const forever = Scope.provide(Scope.makeUnsafe())
 const postgres = ({ database }: Place) => PgClient.layer({ url: Redacted.make(database) })
 
 /** Effect's cluster. */
 export const system: CallSystem = {
-  serve: (place) =>
-    Account.toLayer({ Deposit: ({ payload }) => Effect.promise(() => handle(payload)) }).pipe(
-      Layer.provide(
-        NodeClusterSocket.layer({
-          storage: "sql",
-          shardingConfig: { runnerAddress: Option.some(RunnerAddress.make("127.0.0.1", place.port)) }
-        })
+  serve: (place, method) =>
+    entityOf(method)
+      .toLayer({ Call: ({ payload }) => Effect.promise(() => method.handle(payload)) })
+      .pipe(
+        Layer.provide(
+          NodeClusterSocket.layer({
+            storage: "sql",
+            shardingConfig: { runnerAddress: Option.some(RunnerAddress.make("127.0.0.1", place.port)) }
+          })
+        ),
+        Layer.provide(postgres(place)),
+        Layer.build,
+        forever,
+        Effect.runPromise
       ),
-      Layer.provide(postgres(place)),
-      Layer.build,
-      forever,
-      Effect.runPromise
-    ),
-  connect: (place) =>
+  connect: (place, method) =>
     Effect.gen(function* () {
       const cluster = yield* Layer.build(
         Layer.provide(NodeClusterSocket.layer({ storage: "sql", clientOnly: true }), postgres(place))
       )
-      const clientOf = yield* Effect.provide(Account.client, cluster)
+      const clientOf = yield* Effect.provide(entityOf(method).client, cluster)
       const run = Effect.runPromiseWith(yield* Effect.context())
-      return (question: Question) => run(clientOf(question.account).Deposit(question))
+      return (question: Message) => run(clientOf(question.account).Call(question))
     }).pipe(forever, Effect.runPromise)
 }

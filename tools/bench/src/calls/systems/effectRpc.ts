@@ -5,10 +5,10 @@ import { NodeSocket, NodeSocketServer } from "@effect/platform-node"
 import { Effect, Layer, Scope } from "effect"
 import { RpcClient, RpcGroup, RpcSerialization, RpcServer } from "effect/rpc"
 
-import { type CallSystem, handle, type Place } from "../CallSystem.ts"
-import { Deposit } from "./deposit.ts"
+import type { CallSystem, Message, Method, Place } from "../CallSystem.ts"
+import { rpcOf } from "./rpcOf.ts"
 
-const group = RpcGroup.make(Deposit)
+const groupOf = (method: Method) => RpcGroup.make(rpcOf(method))
 const format = RpcSerialization.layerSchemaBinary()
 const forever = Scope.provide(Scope.makeUnsafe())
 
@@ -24,20 +24,22 @@ const dial = (place: Place) =>
 
 /** Effect's RPC. */
 export const system: CallSystem = {
-  serve: (place) =>
-    RpcServer.layer(group, { disableTracing: true }).pipe(
-      Layer.provide(group.toLayer({ Deposit: (question) => Effect.promise(() => handle(question)) })),
+  serve: (place, method) => {
+    const group = groupOf(method)
+    return RpcServer.layer(group, { disableTracing: true }).pipe(
+      Layer.provide(group.toLayer({ Call: (question) => Effect.promise(() => method.handle(question)) })),
       Layer.provide(RpcServer.layerProtocolSocketServer),
       Layer.provide([format, listen(place)]),
       Layer.build,
       forever,
       Effect.runPromise
-    ),
-  connect: (place) =>
+    )
+  },
+  connect: (place, method) =>
     Effect.gen(function* () {
       const protocol = yield* Layer.build(Layer.provide(RpcClient.layerProtocolSocket(), [format, dial(place)]))
-      const client = yield* Effect.provide(RpcClient.make(group, { disableTracing: true }), protocol)
+      const client = yield* Effect.provide(RpcClient.make(groupOf(method), { disableTracing: true }), protocol)
       const run = Effect.runPromiseWith(yield* Effect.context())
-      return (question: Parameters<typeof handle>[0]) => run(client.Deposit(question))
+      return (question: Message) => run(client.Call(question))
     }).pipe(forever, Effect.runPromise)
 }

@@ -8,8 +8,8 @@ import { ShardCluster } from "@coterie/rebalancer/ShardCluster"
 import { Effect, Layer, Logger, ManagedRuntime } from "effect"
 import { RpcGroup } from "effect/rpc"
 
-import { type Answer, type CallSystem, handle, type Place, type Question } from "../CallSystem.ts"
-import { Deposit } from "./deposit.ts"
+import type { CallSystem, Message, Method, Place } from "../CallSystem.ts"
+import { rpcOf } from "./rpcOf.ts"
 
 const space = { name: "bench", shards: 64 } as const
 
@@ -19,60 +19,68 @@ interface Api<A> {
   readonly owner: Hosted<A>
   readonly caller: Hosted<A>
   readonly ready: Effect.Effect<void, never, A>
-  readonly call: (key: string, question: Question) => Effect.Effect<Answer, unknown, A>
+  readonly call: (key: string, question: Message) => Effect.Effect<Message, unknown, A>
 }
 
-const systemOf = <A>({ call, caller, owner, ready }: Api<A>): CallSystem => {
-  const start = async (layer: Hosted<A>, { folder }: Place) => {
+const systemOf = <A>(apiOf: (method: Method) => Api<A>): CallSystem => {
+  const start = async (layer: Hosted<A>, ready: Api<A>["ready"], { folder }: Place) => {
     const cluster = ShardCluster.layer({ name: space.name, store: `sqlite:${join(folder, "shards.db")}` })
     const runtime = ManagedRuntime.make(layer.pipe(Layer.provide(cluster), Layer.provide(Logger.layer([]))))
     await runtime.runPromise(ready)
     return runtime
   }
   return {
-    serve: (place) => start(owner, place),
-    connect: async (place) => {
-      const runtime = await start(caller, place)
+    serve: (place, method) => {
+      const { owner, ready } = apiOf(method)
+      return start(owner, ready, place)
+    },
+    connect: async (place, method) => {
+      const { call, caller, ready } = apiOf(method)
+      const runtime = await start(caller, ready, place)
       return (question) => runtime.runPromise(call(question.account, question))
     }
   }
 }
 
-const handler = ({ question }: { readonly question: Question }) => Effect.promise(() => handle(question))
+const unchecked = ShardKind.unchecked<Message>()
 
-const Unchecked = ShardKind.make({
-  ...space,
-  request: ShardKind.unchecked<Question>(),
-  reply: ShardKind.unchecked<Answer>()
-})
-const Checked = ShardKind.make({ ...space, request: Deposit.payloadSchema, reply: Deposit.successSchema })
-
-const systemOfKind = (kind: typeof Unchecked, call = kind.call) =>
-  systemOf({
-    owner: kind.layer({ run: () => kind.answer(handler) }),
+const kindApi = ({ handle, reply, request }: Method, isChecked: boolean) => {
+  const kind = ShardKind.make({
+    ...space,
+    ...(isChecked ? { request, reply } : { request: unchecked, reply: unchecked })
+  })
+  return {
+    owner: kind.layer({ run: () => kind.answer(({ question }) => Effect.promise(() => handle(question))) }),
     caller: kind.layer(),
     ready: kind.use(({ ready }) => ready),
-    call
-  })
+    call: kind.call
+  }
+}
 
 /** A `ShardKind` that has only types. */
-export const kindWithoutSchemas = systemOfKind(Unchecked)
+export const kindWithoutSchemas = systemOf((method) => kindApi(method, false))
 
 /** A `ShardKind` that checks requests and replies at both ends. */
-export const kindWithSchemas = systemOfKind(Checked)
+export const kindWithSchemas = systemOf((method) => kindApi(method, true))
 
 /** The same, with each call inside a span. Both processes then make a span for it, and neither exports it. */
-export const kindWithTraces = systemOfKind(Checked, (key, question) =>
-  Effect.withSpan(Checked.call(key, question), "request", { captureStackTrace: false })
-)
-
-const Accounts = ShardKind.make({ ...space, rpcs: RpcGroup.make(Deposit) })
-const account = () => Effect.succeed(Accounts.of({ Deposit: (question) => handler({ question }) }))
+export const kindWithTraces = systemOf((method) => {
+  const api = kindApi(method, true)
+  return {
+    ...api,
+    call: (key, question) => Effect.withSpan(api.call(key, question), "request", { captureStackTrace: false })
+  }
+})
 
 /** A `ShardKind` with the same schemas as a method, and an entity for each account. */
-export const entities = systemOf({
-  owner: Accounts.layer({ run: () => Accounts.entities(account) }),
-  caller: Accounts.layer(),
-  ready: Accounts.use(({ ready }) => ready),
-  call: (key, question) => Accounts.client(key).Deposit(question)
+export const entities = systemOf((method) => {
+  const Accounts = ShardKind.make({ ...space, rpcs: RpcGroup.make(rpcOf(method)) })
+  const account = () =>
+    Effect.succeed(Accounts.of({ Call: (question) => Effect.promise(() => method.handle(question)) }))
+  return {
+    owner: Accounts.layer({ run: () => Accounts.entities(account) }),
+    caller: Accounts.layer(),
+    ready: Accounts.use(({ ready }) => ready),
+    call: (key, question) => Accounts.client(key).Call(question)
+  }
 })

@@ -3,7 +3,7 @@ import { once } from "node:events"
 import { Agent, createServer, type IncomingMessage, type RequestListener, request } from "node:http"
 import * as secure from "node:https"
 
-import { type Answer, type CallSystem, handle, type Question } from "../CallSystem.ts"
+import type { CallSystem, Message, Method } from "../CallSystem.ts"
 
 const readJson = <A>(message: IncomingMessage): Promise<A> =>
   new Promise((resolve) => {
@@ -12,15 +12,18 @@ const readJson = <A>(message: IncomingMessage): Promise<A> =>
     message.on("end", () => resolve(JSON.parse(text) as A))
   })
 
-const listener: RequestListener = (message, response) => {
-  void readJson<Question>(message)
-    .then(handle)
-    .then((answer) => response.end(JSON.stringify(answer)))
-}
+const listenerOf =
+  ({ handle }: Method): RequestListener =>
+  (message, response) => {
+    void readJson<Message>(message)
+      .then(handle)
+      .then((answer) => response.end(JSON.stringify(answer)))
+  }
 
 /** Plain HTTP. */
 export const system: CallSystem = {
-  serve: ({ port, tls }) => {
+  serve: ({ port, tls }, method) => {
+    const listener = listenerOf(method)
     const server = tls === undefined ? createServer(listener) : secure.createServer(tls, listener)
     return once(server.listen(port, "127.0.0.1"), "listening")
   },
@@ -31,7 +34,7 @@ export const system: CallSystem = {
     const options = { agent, host: "127.0.0.1", port, method: "POST" }
     return (question) =>
       new Promise((resolve, reject) => {
-        send(options, (message) => resolve(readJson<Answer>(message)))
+        send(options, (message) => resolve(readJson<Message>(message)))
           .on("error", reject)
           .end(JSON.stringify(question))
       })

@@ -3,7 +3,7 @@ import { once } from "node:events"
 import { connect, createServer, type Socket } from "node:net"
 import * as secure from "node:tls"
 
-import { type Answer, type CallSystem, handle, type Question } from "../CallSystem.ts"
+import type { CallSystem, Message } from "../CallSystem.ts"
 
 /** As in Coterie: the other process works on one batch while this one makes the next. */
 const batchLines = 32
@@ -28,24 +28,23 @@ const exchangeLines = (socket: Socket, onMessage: (id: number, value: unknown) =
   }
 }
 
-const onSocket = (socket: Socket): void => {
-  const send = exchangeLines(socket, (id, question) => {
-    void handle(question as Question).then((answer) => send(id, answer))
-  })
-}
-
 /** A bare socket. */
 export const system: CallSystem = {
-  serve: ({ port, tls }) => {
+  serve: ({ port, tls }, { handle }) => {
+    const onSocket = (socket: Socket): void => {
+      const send = exchangeLines(socket, (id, question) => {
+        void handle(question as Message).then((answer) => send(id, answer))
+      })
+    }
     const server = tls === undefined ? createServer(onSocket) : secure.createServer(tls, onSocket)
     return once(server.listen(port, "127.0.0.1"), "listening")
   },
   connect: async ({ port, tls }) => {
     const host = "127.0.0.1"
     const socket = tls === undefined ? connect(port, host) : secure.connect({ port, host, ca: tls.cert })
-    const open = new Map<number, (answer: Answer) => void>()
+    const open = new Map<number, (answer: Message) => void>()
     const send = exchangeLines(socket, (id, answer) => {
-      open.get(id)?.(answer as Answer)
+      open.get(id)?.(answer as Message)
       open.delete(id)
     })
     let lastId = 0
