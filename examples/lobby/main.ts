@@ -1,4 +1,12 @@
-/** One of three processes. Type a user and a room, such as `ann lobby`. */
+/**
+ * One of three processes. Start each in its own terminal, with its own port first:
+ *
+ *     node main.ts 7001 7002 7003
+ *     node main.ts 7002 7001 7003
+ *     node main.ts 7003 7001 7002
+ *
+ * When they are ready, type a user and a room into any of them, such as `ann lobby`.
+ */
 import { createInterface } from "node:readline"
 
 import { FilePromiseStore, HeartbeatLeaseTransport, LeasedQuorumElection } from "@coterie/election"

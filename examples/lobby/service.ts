@@ -1,4 +1,4 @@
-/** Two kinds of shards that call each other. docs/developers/shard-kinds.md explains this program. */
+/** Two kinds of shards that call each other. docs/reference/shards.md explains kinds. */
 import { ShardKind } from "@coterie/rebalancer"
 import { Effect, Schema } from "effect"
 

@@ -88,8 +88,8 @@ describe.each(engines)("openReads on $gate.name", ({ client, engine, gate }) => 
           if (engine === "etcd") {
             await post(`${first.url}/v3/kv/put`, { key: btoa("colour"), value: btoa("red") })
             if (gate === etcdVersions.at(-1))
-              for (const program of [0, 1])
-                assert.include(await runPage("reference/reads.md", program, near.url), "red")
+              for (const program of [1, 2])
+                assert.include(await runPage("developers/reads.md", program, near.url), "red")
           } else
             assert.match(
               await runPage("developers/reads.md", 0, near.url),

@@ -1,4 +1,4 @@
-/** How soon shards run after processes come and go, on the test clock: the promises of `docs/reference/shards.md`. */
+/** How soon shards run after processes come and go, on the test clock: as `docs/developers/deploys.md` promises. */
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 

@@ -1,4 +1,4 @@
-/** The recipes of docs/developers/connection-recipes.md as functions, so that tests run what the page shows. */
+/** The recipes of docs/developers/connections.md as functions, so that tests run what the page shows. */
 
 const AsyncFunction = (async () => {}).constructor
 

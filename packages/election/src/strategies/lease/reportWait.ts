@@ -35,7 +35,7 @@ export const makeWaitLog = (name: string, { ttlMillis }: ContenderTiming) => {
 }
 
 const waiting =
-  'this process cannot lead before an earlier lease has expired. If its holder is gone, see "End a wait" in docs/reference/shards.md'
+  'this process cannot lead before an earlier lease has expired. If its holder is gone, see "End a wait" in docs/developers/deploys.md'
 
 /** Warns of the case in which `storeOutage` makes a fault of such a store longer. */
 export const warnOfLostWrites = (system: string): Effect.Effect<void> =>

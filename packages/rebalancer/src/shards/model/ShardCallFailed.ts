@@ -14,7 +14,7 @@ export class ShardCallFailed extends Schema.TaggedError<ShardCallFailed>()("Shar
    * in full.
    */
   reason: Schema.Literals(["noOwner", "noAnswer"]),
-  /** The cause, for programs; docs/reference/shard-calls.md lists the codes. Every failure of a call has one. */
+  /** The cause, for programs; docs/reference/shards.md lists the codes. Every failure of a call has one. */
   code: Schema.optionalKey(
     Schema.Literals([
       "handlerFailed",

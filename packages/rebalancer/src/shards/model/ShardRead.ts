@@ -37,7 +37,7 @@ export class ShardReadFailed extends Schema.TaggedError<ShardReadFailed>()("Shar
   name: Schema.String,
   key: Schema.String,
   shard: Schema.Int,
-  /** The cause, for programs; docs/reference/state.md lists the codes. */
+  /** The cause, for programs; docs/developers/state.md lists the codes. */
   code: Schema.Literals([
     "invalidLevel",
     "invalidQuestion",

@@ -1,4 +1,4 @@
-/** The recipes of docs/developers/connection-recipes.md, read from that page and run with the real libraries. */
+/** The recipes of docs/developers/connections.md, read from that page and run with the real libraries. */
 import { fork } from "node:child_process"
 import { EventEmitter, on, once } from "node:events"
 import { readFileSync } from "node:fs"
@@ -17,7 +17,7 @@ import { keyOfShard } from "../../support/keyOfShard.ts"
 import { recipe } from "../../support/recipes.ts"
 import { places } from "./places.ts"
 
-const page = readFileSync(new URL("../../../../../docs/developers/connection-recipes.md", import.meta.url), "utf8")
+const page = readFileSync(new URL("../../../../../docs/developers/connections.md", import.meta.url), "utf8")
 
 const listen = async (server) => {
   await once(server.listen(0, "127.0.0.1"), "listening")
@@ -67,7 +67,7 @@ describe("the recipes", () => {
   })
 
   it("bring a login to the owner, for requests and upgrades", async () => {
-    const address = await listen((await cook("A login at the front", { createServer, roomOf, userOf })).front)
+    const address = await listen((await cook("Authenticate at the front", { createServer, roomOf, userOf })).front)
     const ask = async (headers) => {
       const [response] = await once(get(address, { headers: { "x-user": "root", ...headers } }), "response")
       return `${response.statusCode} ${await text(response)}`
