@@ -23,7 +23,7 @@ const tracking = "reads: { enabled: true, interval: 200ms }"
 
 /** The manual's configuration with these servers in place of its own. */
 const manualsHaproxy = (servers: ReadonlyArray<readonly [EngineNode, RunningAgent]>) => (address: string) => {
-  const page = readFileSync(join(import.meta.dirname, "../../../../docs/reference/reads.md"), "utf8")
+  const page = readFileSync(join(import.meta.dirname, "../../../../docs/developers/reads.md"), "utf8")
   const rest = [...servers]
   return (/```haproxy\n([^`]*)/.exec(page)?.[1] ?? "")
     .replace("127.0.0.1:4100", address)

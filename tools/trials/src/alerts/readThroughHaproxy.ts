@@ -1,4 +1,4 @@
-/** Clients that read through a real HAProxy with the configuration of docs/reference/reads.md, and never retry. */
+/** Clients that read through a real HAProxy with the configuration of docs/developers/reads.md, and never retry. */
 import { readFileSync } from "node:fs"
 import { type IncomingMessage, request } from "node:http"
 import { text } from "node:stream/consumers"
@@ -16,7 +16,7 @@ const clientsMillis = [5, 5, 5, 5, 5, 5, 300, 1000]
 const boundMillis = 2500
 
 const manualsConfiguration = (nodes: ReadonlyArray<EngineNode>) => (address: string) => {
-  const page = readFileSync(new URL("../../../../docs/reference/reads.md", import.meta.url), "utf8")
+  const page = readFileSync(new URL("../../../../docs/developers/reads.md", import.meta.url), "utf8")
   const hosts = nodes.map(({ url }) => new URL(url).host)
   const configuration = (/```haproxy\n([^`]*)/.exec(page)?.[1] ?? "")
     .replace("127.0.0.1:4100", address)

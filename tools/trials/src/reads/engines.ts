@@ -37,7 +37,7 @@ export interface ReadsEngine {
   readonly read: (url: string, words: ReadWords) => Promise<number>
   /** The engine's own bounded reads, by name. */
   readonly ownBounds: Readonly<Record<string, ReadWords>>
-  /** What docs/reference/reads.md has programs send to HAProxy. */
+  /** What docs/developers/reads.md has programs send to HAProxy. */
   readonly behindProxy: ReadWords
   /** How many times as fast as strong reads the gate must be. */
   readonly speedUpMin: number

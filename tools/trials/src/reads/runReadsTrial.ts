@@ -128,7 +128,7 @@ const startProxy = Effect.fnUntraced(function* (engine: ReadsEngine, wan: Wan, f
     election: { strategy: "none" }
   }
   yield* startAgents([{ ...wan.node(far), index: 0 }], settings)
-  const page = readFileSync(new URL("../../../../docs/reference/reads.md", import.meta.url), "utf8")
+  const page = readFileSync(new URL("../../../../docs/developers/reads.md", import.meta.url), "utf8")
   return yield* startHaproxy((address) =>
     (/```haproxy\n([^`]*)/.exec(page)?.[1] ?? "")
       .replace("127.0.0.1:4100", address)

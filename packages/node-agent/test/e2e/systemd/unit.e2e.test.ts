@@ -27,7 +27,7 @@ backend: { kind: etcd, url: "http://localhost:2379" }
 drain: { readinessDelay: 0s }
 `
 
-const leadPage = readFileSync(join(import.meta.dirname, "../../../../../docs/reference/lead.md"), "utf8")
+const leadPage = readFileSync(join(import.meta.dirname, "../../../../../docs/developers/leader.md"), "utf8")
 
 const files = {
   "units/mailer.service": (/^```ini\n([^]*?)^```/m.exec(leadPage)?.[1] ?? "").replace(
