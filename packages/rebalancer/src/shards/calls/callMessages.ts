@@ -5,7 +5,7 @@ import { Option, Schema } from "effect"
 import { type Attempt, type NoAnswer, type Reply } from "./Attempt.ts"
 import { readContext, writeContext } from "./callContext.ts"
 import { addFrame, type Batch, readFrame, writeBatch } from "./frames.ts"
-import { decodeValue, hasNotes } from "./values.ts"
+import { decodeValue, hasNotes, withoutJsonNotes } from "./values.ts"
 
 const Request = Schema.Struct({
   name: Schema.String,
@@ -33,7 +33,7 @@ export const writeRequest = (attempt: Attempt): Schema.Json => {
   const value = decodeValue(question)
   const head = { name, shard, key, waitMillis, ...(context.length > 0 && { context }) }
   if (isJson(value) && !hasNotes(question)) return { ...head, question: value }
-  return { ...head, encoded: Buffer.from(question).toString("base64") }
+  return { ...head, encoded: Buffer.from(withoutJsonNotes(question)).toString("base64") }
 }
 
 /** The attempt in a message; undefined when it has none. */

@@ -4,8 +4,8 @@
  * The format is V8's, that of `structuredClone`. A small value that JSON keeps exactly goes as JSON, which is several
  * times as fast.
  *
- * The notes of an `Annotated` follow its value, where V8 does not look for more: the bytes of the value, those of the
- * notes, the length of the notes (4 bytes), and `notesMark`.
+ * The notes of an `Annotated` follow its value. In JSON they are a second line. In V8's format they are where V8 does
+ * not look for more: the bytes of the value, those of the notes, the length of the notes (4 bytes), and `notesMark`.
  */
 import { inspect } from "node:util"
 import { deserialize, serialize } from "node:v8"
@@ -20,9 +20,19 @@ export type Encoded = string | Uint8Array
 /** 16 MiB, and room for the format's own bytes around a value of that size. */
 export const encodedBytesMax = 16 * 1024 * 1024 + 4096
 
-/** The size up to which JSON is tried: a character counts 1, a value `valueSize`. It also ends the search in a cycle. */
+/** The sizes up to which JSON is tried, without notes and with them. A character counts 1, a value `valueSize`. */
 const smallSize = 16_384
+const largeSize = 64 * 1024 * 1024
 const valueSize = 32
+
+/** V8's format is faster for a longer string. */
+const stringLengthMax = 65_536
+
+/** Ends the search in a cycle. */
+const depthMax = 512
+
+/** Whether a value can go as JSON, which must keep it exactly. */
+export const isJson = (value: unknown): boolean => roomAfter(value, largeSize) >= 0
 
 const notesMark = Buffer.from("\0coterie:notes:1")
 
@@ -30,10 +40,22 @@ const notesMark = Buffer.from("\0coterie:notes:1")
 export const encodeValue = (value: unknown): Encoded => {
   if (value instanceof Annotated && value.notes === undefined) return encodeValue(value.value)
   if (roomAfter(value, smallSize) >= 0) return JSON.stringify(value)
-  const bytes = value instanceof Annotated ? serializeWithNotes(value) : serialize(value)
-  if (bytes.length <= encodedBytesMax) return bytes
-  throw new RangeError(`it has ${bytes.length} bytes, and the limit is 16 MiB`)
+  const encoded =
+    value instanceof Annotated ? (stringifyWithNotes(value) ?? serializeWithNotes(value)) : serialize(value)
+  if (encoded.length <= encodedBytesMax) return encoded
+  throw new RangeError(`it has ${encoded.length} bytes, and the limit is 16 MiB`)
 }
+
+const stringifyWithNotes = ({ notes, value }: Annotated): string | undefined => {
+  if (!isJson(value) || !isJson(notes)) return undefined
+  const text = `${JSON.stringify(value)}\n${JSON.stringify(notes)}`
+  // A character takes up to 3 bytes, in either format.
+  return 3 * text.length <= encodedBytesMax ? text : undefined
+}
+
+/** The same value for a process that may be of release 1.8, which reads notes only in V8's format. */
+export const withoutJsonNotes = (encoded: Encoded): Encoded =>
+  typeof encoded === "string" && hasNotes(encoded) ? serializeWithNotes(decodeAnnotated(encoded)) : encoded
 
 const serializeWithNotes = ({ notes, value }: Annotated): Uint8Array => {
   const bytes = serialize(notes)
@@ -43,16 +65,21 @@ const serializeWithNotes = ({ notes, value }: Annotated): Uint8Array => {
 }
 
 /** Decodes a value, without its notes. Throws on bytes of a V8 with a newer format. */
-export const decodeValue = (encoded: Encoded): unknown =>
+export const decodeValue = (encoded: Encoded): unknown => {
   // Typed arrays in the result are views of the input, which must therefore be shared with nothing.
-  typeof encoded === "string" ? JSON.parse(encoded) : deserialize(new Uint8Array(encoded))
+  if (typeof encoded !== "string") return deserialize(new Uint8Array(encoded))
+  const end = encoded.indexOf("\n")
+  return JSON.parse(end < 0 ? encoded : encoded.slice(0, end))
+}
 
-export const hasNotes = (encoded: Encoded): encoded is Uint8Array =>
-  typeof encoded !== "string" && notesMark.equals(encoded.subarray(-notesMark.length))
+export const hasNotes = (encoded: Encoded): boolean =>
+  typeof encoded === "string" ? encoded.includes("\n") : notesMark.equals(encoded.subarray(-notesMark.length))
 
 /** Decodes a value and its notes. */
 export const decodeAnnotated = (encoded: Encoded): Annotated => {
   if (!hasNotes(encoded)) return new Annotated(decodeValue(encoded))
+  if (typeof encoded === "string")
+    return new Annotated(decodeValue(encoded), JSON.parse(encoded.slice(encoded.indexOf("\n"))))
   const end = encoded.length - notesMark.length - 4
   const start = end - Buffer.from(encoded.subarray(end)).readUInt32BE()
   return new Annotated(decodeValue(encoded.subarray(0, start)), decodeValue(encoded.subarray(start, end)))
@@ -74,24 +101,24 @@ const copyJson = (value: unknown): unknown => {
 }
 
 /** The room that is left after a value. Negative when it is too large, or JSON would change it. */
-const roomAfter = (value: unknown, room: number): number => {
+const roomAfter = (value: unknown, room: number, depth = 0): number => {
   const left = room - valueSize
-  if (typeof value === "string") return left - value.length
+  if (typeof value === "string") return value.length > stringLengthMax ? -1 : left - value.length
   if (typeof value === "number") return Number.isFinite(value) && !Object.is(value, -0) ? left : -1
   if (typeof value === "boolean" || value === null) return left
-  return typeof value === "object" && left >= 0 ? roomAfterMembers(value, left) : -1
+  return typeof value === "object" && left >= 0 && depth < depthMax ? roomAfterMembers(value, left, depth + 1) : -1
 }
 
-const roomAfterMembers = (value: object, room: number): number => {
+const roomAfterMembers = (value: object, room: number, depth: number): number => {
   let left = room
   const prototype: unknown = Object.getPrototypeOf(value)
   if (prototype === Array.prototype && Array.isArray(value)) {
-    for (let index = 0; index < value.length && left >= 0; index++) left = roomAfter(value[index], left)
+    for (let index = 0; index < value.length && left >= 0; index++) left = roomAfter(value[index], left, depth)
     return left
   }
   if (prototype !== Object.prototype) return -1
   for (const key in value) {
-    left = roomAfter(Reflect.get(value, key), left - key.length)
+    left = roomAfter(Reflect.get(value, key), left - key.length, depth)
     if (left < 0) break
   }
   return left

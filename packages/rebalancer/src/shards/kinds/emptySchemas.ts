@@ -4,7 +4,8 @@
  */
 import { SchemaAST } from "effect"
 
-import { alternatives, candidatesAt, hasMembers } from "./exactForm.ts"
+import { hasMembers } from "./exactForm.ts"
+import { alternatives, candidatesAt } from "./Place.ts"
 
 const isEmpty = (ast: SchemaAST.AST): boolean =>
   SchemaAST.isVoid(ast) ||

@@ -12,8 +12,8 @@ import { DeclaredError, UnsendableAnswer } from "../calls/handlers.ts"
 import { describeThrown, encodeValue } from "../calls/values.ts"
 import { ShardCallFailed } from "../model/ShardCallFailed.ts"
 import { ShardReadFailed } from "../model/ShardRead.ts"
-import { declarationsOf } from "./exactForm.ts"
 import { describeMismatch, messageCodec } from "./messageCodec.ts"
+import { declarationsOf } from "./Place.ts"
 
 export interface ErrorCodec {
   /** What the owner's `Handler` fails with when the user's has ended with this cause. */

@@ -8,7 +8,7 @@
 import { Predicate, Result, Schema, SchemaAST, SchemaIssue } from "effect"
 
 import { Annotated } from "../calls/Annotated.ts"
-import { describeThrown } from "../calls/values.ts"
+import { describeThrown, isJson } from "../calls/values.ts"
 import { fieldInEmptyPart, hasEmptyPart } from "./emptySchemas.ts"
 import { annotate, CannotTravel, restore, survivesCopy } from "./exactForm.ts"
 
@@ -50,7 +50,7 @@ export const messageCodec = (
   return {
     encode: (value) => {
       const encoded = encode(value)
-      if (survivesCopy(encoded)) return new Annotated(encoded)
+      if (isJson(encoded) || survivesCopy(encoded)) return new Annotated(encoded)
       return annotate(encoded, encodedAst, () => Result.getSuccess(encodeJson(value)))
     },
     decode: (given) => {

@@ -1,16 +1,20 @@
 /** The two ends of a connection, over streams in memory. */
 import { duplexPair, PassThrough } from "node:stream"
 import { setImmediate as nextTurn } from "node:timers/promises"
+import { serialize } from "node:v8"
 
 import { Clock, Context, Effect } from "effect"
-import { expect, it, onTestFinished, vi } from "vitest"
+import { describe, expect, it, onTestFinished, vi } from "vitest"
 
+import { Annotated } from "../../../src/shards/calls/Annotated.ts"
 import { type Attempt, notMine, refuse, type Reply, type Send } from "../../../src/shards/calls/Attempt.ts"
+import { readResponse, writeRequest, writeResponse } from "../../../src/shards/calls/callMessages.ts"
 import { usePort } from "../../../src/shards/calls/callPort.ts"
 import { makeFramedStream } from "../../../src/shards/calls/framedStream.ts"
 import { addFrame, type Frame, writeBatch } from "../../../src/shards/calls/frames.ts"
 import { serveConnection } from "../../../src/shards/calls/inboundConnection.ts"
 import { makeOutboundConnection } from "../../../src/shards/calls/outboundConnection.ts"
+import { encodeValue } from "../../../src/shards/calls/values.ts"
 
 const clock = Context.get(Context.empty(), Clock.Clock)
 const timing = { clock, silenceMillis: 60_000 }
@@ -160,5 +164,63 @@ it("an owner greets as a caller of 1.8 expects", async () => {
   onTestFinished(serveConnection(far, { clock, deliver: vi.fn<Send>(), admits: () => true, onClose() {} }).destroy)
   let received = ""
   near.on("data", (chunk) => (received += chunk))
-  await vi.waitFor(() => expect(received).toContain('["Hello",1]'), 60_000)
+  await vi.waitFor(() => expect(received).toContain('["Hello",2]'), 60_000)
+})
+
+/** Answers with this value, or else with the request. */
+const answering =
+  (value?: Attempt["question"]): Send =>
+  ({ question }, onReply) => (onReply({ _tag: "Answered", value: value ?? question }), () => false)
+
+/** An end of a connection that sends only what the test gives it. */
+const bareEnd = (duplex) => {
+  const frames: Array<Frame> = []
+  const end = makeFramedStream(duplex, timing, { onFrame: (frame) => frames.push(frame), onDrain() {}, onClose() {} })
+  onTestFinished(end.destroy)
+  return { ...end, first: (tag) => vi.waitUntil(() => frames.find(({ _tag }) => _tag === tag), 60_000) }
+}
+
+describe("a value with notes", () => {
+  const value = { at: "1970-01-01T00:00:00.000Z", text: "two\nlines" }
+  const notes = [{}, { at: ["DateTimeUtc"] }]
+  const question = encodeValue(new Annotated(value, notes))
+
+  const length = Buffer.alloc(4)
+  length.writeUInt32BE(serialize(notes).length)
+  const of18 = Buffer.concat([serialize(value), serialize(notes), length, Buffer.from("\0coterie:notes:1")])
+
+  it("travels as JSON both ways between two processes of this release", async () => {
+    expect(question).toBeTypeOf("string")
+    expect(await connect(answering()).call({ question })).toEqual({ _tag: "Answered", value: question })
+  })
+
+  it("reaches an owner of 1.8 in that release's format, also as the last item of a stream", async () => {
+    const [near, far] = duplexPair()
+    const owner = bareEnd(far)
+    const outbound = makeOutboundConnection(timing)
+    outbound.open(near)
+    onTestFinished(outbound.destroy)
+    const open = (peer) => (peer.receive({ _tag: "Data", value: question }), { receive() {} })
+    outbound.send({ ...attempt, question, channel: { kind: "stream", open } }, () => {})
+    owner.send({ _tag: "Hello", version: 1 })
+    const call = await owner.first("Call")
+    expect(call.attempt.question).toEqual(of18)
+    owner.send({ _tag: "Opened", id: call.id })
+    expect((await owner.first("Message")).message.value).toEqual(new Uint8Array(of18))
+  })
+
+  it("reaches a caller of 1.8 in that release's format", async () => {
+    const [near, far] = duplexPair()
+    onTestFinished(
+      serveConnection(far, { clock, deliver: answering(question), admits: () => true, onClose() {} }).destroy
+    )
+    const caller = bareEnd(near)
+    caller.send({ _tag: "Call", id: 0, attempt })
+    expect((await caller.first("Reply")).reply.value).toEqual(of18)
+  })
+
+  it("has the format of 1.8 over a transport without streams, where no release is known", () => {
+    expect(writeRequest({ ...attempt, question }).encoded).toBe(of18.toString("base64"))
+    expect(readResponse(writeResponse({ _tag: "Answered", value: question })).value).toEqual(of18)
+  })
 })

@@ -2,12 +2,12 @@
 import { deserialize, serialize } from "node:v8"
 
 import { assert, describe, it } from "@effect/vitest"
-import { DateTime, Effect, Option, Redacted, Result, Schema, Stream } from "effect"
+import { DateTime, Effect, Option, Redacted, Result, Schema, SchemaTransformation, Stream } from "effect"
 import * as fc from "fast-check"
 
 import { ShardKind } from "../../../src/index.ts"
 import { readRequest, writeRequest } from "../../../src/shards/calls/callMessages.ts"
-import { decodeAnnotated, encodeValue } from "../../../src/shards/calls/values.ts"
+import { decodeAnnotated, decodeValue, encodeValue, withoutJsonNotes } from "../../../src/shards/calls/values.ts"
 import { survivesCopy } from "../../../src/shards/kinds/exactForm.ts"
 import { messageCodec } from "../../../src/shards/kinds/messageCodec.ts"
 import { bare, BareShards } from "../../support/BareShards.ts"
@@ -141,6 +141,41 @@ describe("a message of a kind", () => {
     })
   )
 
+  it("is encoded only once if its instances are all that JSON lacks", () => {
+    let encodings = 0
+    const Counted = Schema.String.pipe(
+      Schema.decode(SchemaTransformation.transform({ decode: String, encode: (text) => (encodings++, text) }))
+    )
+    const Row = Schema.Struct({ name: Counted, at: Schema.NullOr(Schema.DateTimeUtc), age: Schema.Option(Schema.Int) })
+    const rows = Array.from({ length: 1000 }, (_, age) => ({
+      name: "ann",
+      at: age > 0 ? at : null,
+      age: Option.some(age)
+    }))
+    const codec = messageCodec(Schema.Array(Row))
+    const sent = encodeValue(codec.encode(rows))
+    assert.strictEqual(encodings, rows.length)
+    assert.isString(sent)
+    assert.deepStrictEqual(contentsOf(codec.decode(decodeAnnotated(sent))), contentsOf(rows))
+  })
+
+  it("may have a cycle under Unknown, beside an instance", () => {
+    const codec = messageCodec(Schema.Struct({ at: Schema.DateTimeUtc, any: Schema.Unknown }))
+    const any = {}
+    any.self = any
+    const received = codec.decode(decodeAnnotated(encodeValue(codec.encode({ at, any }))))
+    assert.strictEqual(received.any.self, received.any)
+  })
+
+  it("may have an instance under the key __proto__", () => {
+    const codec = messageCodec(Schema.Record(Schema.String, Schema.DateTimeUtc))
+    const times = Object.fromEntries([["__proto__", at]])
+    assert.deepStrictEqual(
+      contentsOf(codec.decode(decodeAnnotated(encodeValue(codec.encode(times))))),
+      contentsOf(times)
+    )
+  })
+
   class Socket {
     readonly port = 80
   }
@@ -195,6 +230,13 @@ const withoutKind = (schema) => {
   }
 }
 
+const writtenAs = (is, text) =>
+  Schema.declare(is, {
+    toCodecJson: () =>
+      Schema.link()(Schema.String, SchemaTransformation.transform({ decode: String, encode: () => text }))
+  })
+const tagged = (tag) => Schema.TaggedStruct(tag, { at: writtenAs(DateTime.isDateTime, tag) })
+
 describe("beside processes without a kind", () => {
   it("each end gets what two such processes get from each other", () =>
     fc.assert(
@@ -203,11 +245,22 @@ describe("beside processes without a kind", () => {
         const codec = messageCodec(schema)
         const today = Result.try(() => contentsOf(plain.read(plain.write(value))))
         fc.pre(Result.isSuccess(today))
-        assert.deepStrictEqual(contentsOf(plain.read(encodeValue(codec.encode(value)))), today.success)
+        const sent = encodeValue(codec.encode(value))
+        assert.deepStrictEqual(contentsOf(plain.read(withoutJsonNotes(sent))), today.success)
+        assert.deepStrictEqual(contentsOf(plain.read(serialize(decodeValue(sent)))), today.success)
         assert.deepStrictEqual(contentsOf(codec.decode(decodeAnnotated(plain.write(value)))), today.success)
       }),
       { numRuns: 500 }
     ))
+
+  it.each([
+    ["plain data with a form of its own", writtenAs(Array.isArray, "list"), [1], "list"],
+    ["a symbol", Schema.Symbol, Symbol.for("seat"), "Symbol(seat)"],
+    ["a class with two forms", Schema.Union([tagged("A"), tagged("B")]), { _tag: "B", at }, { _tag: "B", at: "B" }]
+  ])("the JSON form is the schema's own for %s", (_, field, value, json) => {
+    const codec = messageCodec(Schema.Tuple([Schema.DateTimeUtc, field]))
+    assert.deepStrictEqual(decodeValue(encodeValue(codec.encode([at, value]))), [updateAsJson.at, json])
+  })
 
   const Echo = kindOf(Update)
 
