@@ -2,7 +2,7 @@
 import { AsyncLocalStorage } from "node:async_hooks"
 
 import type { NodeId } from "@coterie/membership"
-import { Cause, type Clock, Context, Data, Effect, Exit, Predicate, Tracer } from "effect"
+import { Cause, type Clock, Context, Data, Effect, Exit, type Fiber, Predicate, Tracer } from "effect"
 
 import type { ShardCall, ShardQuestion } from "../model/ShardLease.ts"
 import { Annotated } from "./Annotated.ts"
@@ -24,7 +24,7 @@ export interface HandlerRun {
   /** What the handler's own calls come from. */
   readonly origin: HandlerOrigin
   /** Set when calls run one at a time. */
-  readonly held?: HeldKey | undefined
+  readonly held: HeldKey | undefined
   /** Where its compute time goes; undefined when that is not measured. */
   readonly account: Account | undefined
   readonly answer: (value: unknown) => void
@@ -120,29 +120,54 @@ class PromiseCall<Question> implements ShardCall<Question> {
   }
 }
 
-/** A handler that runs in a fiber with these services, in its caller's trace. Aborting it interrupts the fiber. */
-export const effectHandler = <Question, R>(
-  handle: (asked: ShardQuestion<Question>) => Effect.Effect<unknown, unknown, R>,
-  given: Context.Context<R>,
-  operation: string | false = "answer"
-): Handler => {
-  const services = withoutSpan(given)
-  const isAlwaysTraced = hasTracer(services)
-  return (asked, { account, answer, attempt, fail, held, origin }) => {
+/** Runs a handler's effect in its caller's trace. `operation` names its span; with false it has none. */
+export type ForkHandler<R = never> = <A>(
+  handled: Effect.Effect<A, unknown, R>,
+  run: Pick<HandlerRun, "account" | "attempt" | "held" | "origin">,
+  operation: string | false
+) => Fiber.Fiber<A, unknown>
+
+/** Handlers run in fibers with these services. */
+export const forkHandlersWith = <R>(given: Context.Context<R>): ForkHandler<R> => {
+  const isAlwaysTraced = hasTracer(given)
+  let uncharged: Context.Context<R> | undefined
+  let charged: Context.Context<R> | undefined
+  return (handled, { account, attempt, held, origin }, operation) => {
+    const services =
+      account === undefined
+        ? (uncharged ??= flat(withoutSpan(given)))
+        : Context.add((charged ??= flat(charging(withoutSpan(given)))), FiberAccount, account)
     const own = Context.add(held === undefined ? services : Context.add(services, HeldKey, held), CallOrigin, origin)
-    const handled = Effect.suspend(() => handle(typed<Question>(asked)))
-    const fiber = Effect.runForkWith(account === undefined ? own : charging(own, account))(
+    return Effect.runForkWith(own)(
       operation !== false && (isAlwaysTraced || attempt.span !== undefined)
         ? Effect.withSpan(handled, `${attempt.name}.${operation}`, handlerSpanOptions(attempt))
         : handled
     )
-    fiber.addObserver((exit) => (Exit.isSuccess(exit) ? answer(exit.value) : fail(thrownBy(exit.cause))))
+  }
+}
+
+/**
+ * A context keeps its last few additions in a list. Each call would search that list, or copy all services if it is
+ * full.
+ */
+const flat = <R>(services: Context.Context<R>): Context.Context<R> => Context.makeUnsafe(services.mapUnsafe)
+
+/** A handler that runs in a fiber with these services. Aborting it interrupts the fiber. */
+export const effectHandler = <Question, R>(
+  handle: (asked: ShardQuestion<Question>) => Effect.Effect<unknown, unknown, R>,
+  services: Context.Context<R>
+): Handler => {
+  const fork = forkHandlersWith(services)
+  return (asked, run) => {
+    const handled = Effect.suspend(() => handle(typed<Question>(asked)))
+    const fiber = fork(handled, run, "answer")
+    fiber.addObserver((exit) => (Exit.isSuccess(exit) ? run.answer(exit.value) : run.fail(thrownBy(exit.cause))))
     return () => fiber.interruptUnsafe()
   }
 }
 
 /** No kind has encoded the end of a fiber that was interrupted. The notes keep it from passing for a declared error. */
-const thrownBy = (cause: Cause.Cause<unknown>): unknown =>
+export const thrownBy = (cause: Cause.Cause<unknown>): unknown =>
   Cause.hasInterruptsOnly(cause) ? new Annotated(Cause.squash(cause), false) : Cause.squash(cause)
 
 /** A call is no part of the span in which its handler was registered. */
@@ -151,13 +176,20 @@ export const withoutSpan = <R>(services: Context.Context<R>): Context.Context<R>
     ? services
     : Context.makeUnsafe(Context.omit(Tracer.ParentSpan)(services).mapUnsafe)
 
-/** A tracer's `context` hook runs around each step of a fiber and of its children. */
-const charging = <R>(services: Context.Context<R>, account: Account): Context.Context<R> => {
+const FiberAccount = Context.Reference<Account | undefined>("@coterie/rebalancer/calls/FiberAccount", {
+  defaultValue: () => undefined
+})
+
+/**
+ * A tracer's `context` hook runs around each step of a fiber and of its children. All calls share the tracer, because
+ * each new one makes Effect look up all its settings again.
+ */
+const charging = <R>(services: Context.Context<R>): Context.Context<R> => {
   const tracer = Context.get(services, Tracer.Tracer)
   return Context.add(services, Tracer.Tracer, {
     span: (options) => tracer.span(options),
     context: (step, fiber) => {
-      const previous = switchAccount(account)
+      const previous = switchAccount(fiber.getRef(FiberAccount))
       try {
         return tracer.context === undefined ? step["~effect/Effect/evaluate"](fiber) : tracer.context(step, fiber)
       } finally {

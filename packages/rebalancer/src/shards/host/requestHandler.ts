@@ -418,6 +418,7 @@ const run = (
       handOverMillis,
       account,
       origin,
+      held: undefined,
       end: finish,
       count: (failure) => count(state, call, failure),
       onLeaving: (listener) => (call.onLeaving = listener),

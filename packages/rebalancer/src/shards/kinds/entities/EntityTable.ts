@@ -11,12 +11,12 @@ import { Cause, type Clock, Context, Effect, Exit, Latch, Metric, Scope } from "
 
 import { type NoAnswer, notMine } from "../../calls/Attempt.ts"
 import { switchAccount } from "../../calls/computeTime.ts"
-import { type Abort, effectHandler, type Handler, type HandlerRun } from "../../calls/handlers.ts"
+import { type Abort, type ForkHandler, type Handler, type HandlerRun } from "../../calls/handlers.ts"
 import { HeldKey } from "../../calls/HeldKey.ts"
 import { describeThrown } from "../../calls/values.ts"
+import { Link, LinkedList } from "../../core/LinkedList.ts"
 import { showKey } from "../../core/showKey.ts"
 import type { ShardQuestion } from "../../model/ShardQuestion.ts"
-import { asAnnotated } from "../messageCodec.ts"
 import type { WarnAboutKey } from "./warnAboutKey.ts"
 
 export interface Entity<Handlers> {
@@ -33,6 +33,8 @@ export interface Entity<Handlers> {
   /** The calls and streams that wait for this entity, or for the next if it is closing. */
   waiting: Set<Waiter<Handlers>> | undefined
   idleSinceMillis: number
+  /** Its places among the idle entities of its table and of its process. Set when it is first idle. */
+  idle: { readonly inTable: Link<Entity<Handlers>>; readonly inProcess: Link<() => void> } | undefined
   /** What its `alarmAt` last returned. */
   deadlineMillis: number | undefined
   /** Set while its build or its closing takes time. */
@@ -56,6 +58,7 @@ interface Waiter<Handlers> {
 export interface EntityTableOptions<Handlers> {
   readonly build: (key: string) => Effect.Effect<Handlers, unknown, Scope.Scope>
   readonly services: Context.Context<never>
+  readonly fork: ForkHandler
   readonly clock: Clock.Clock
   readonly idleMillis: number
   /** How many entities of all kinds this process may have when this table builds one. */
@@ -79,8 +82,8 @@ interface Population {
   /** How many are building or live. */
   count: number
   closing: number
-  /** The idle ones with their tables, the one that has been idle longest first. */
-  readonly idle: Map<object, { close(entity: object): void }>
+  /** How to close each idle one, the one that has been idle longest first. */
+  readonly idle: LinkedList<() => void>
 }
 
 /** By clock, because each node of a test has its own. */
@@ -96,7 +99,7 @@ export class EntityTable<Handlers> {
   readonly #options: EntityTableOptions<Handlers>
   readonly #entities = new Map<string, Entity<Handlers>>()
   /** The live entities without users, the one that has been idle longest first. */
-  readonly #idle = new Set<Entity<Handlers>>()
+  readonly #idle = new LinkedList<Entity<Handlers>>()
   readonly #population: Population
   readonly #sweep: Alarm
   readonly #isEmpty = Latch.makeUnsafe(true)
@@ -107,7 +110,7 @@ export class EntityTable<Handlers> {
 
   constructor(options: EntityTableOptions<Handlers>) {
     this.#options = options
-    this.#population = populations.get(options.clock) ?? { count: 0, closing: 0, idle: new Map() }
+    this.#population = populations.get(options.clock) ?? { count: 0, closing: 0, idle: new LinkedList() }
     populations.set(options.clock, this.#population)
     this.#sweep = makeAlarm(options.clock, (nowMillis) => this.#closeIdle(nowMillis))
   }
@@ -130,17 +133,18 @@ export class EntityTable<Handlers> {
 
   /** Keeps the entity's scope open until `release`. */
   use(entity: Entity<Handlers>): void {
-    if (entity.users++ > 0) return
-    this.#idle.delete(entity)
-    this.#population.idle.delete(entity)
+    if (entity.users++ > 0 || entity.idle === undefined) return
+    this.#idle.delete(entity.idle.inTable)
+    this.#population.idle.delete(entity.idle.inProcess)
   }
 
   release(entity: Entity<Handlers>): void {
     if (--entity.users > 0) return
     if (entity.state === "closing") return this.#finalize(entity)
     entity.idleSinceMillis = monotonicMillisOf(this.#options.clock)
-    this.#idle.add(entity)
-    this.#population.idle.set(entity, this)
+    entity.idle ??= { inTable: new Link(entity), inProcess: new Link(this.close.bind(this, entity)) }
+    this.#idle.add(entity.idle.inTable)
+    this.#population.idle.add(entity.idle.inProcess)
     if (!this.#isSweepSet) this.#sweepAt(entity.idleSinceMillis + this.#options.idleMillis)
   }
 
@@ -180,14 +184,10 @@ export class EntityTable<Handlers> {
     const { limit } = this.#options
     // Slow finalizers keep their entities in memory.
     if (population.count + population.closing >= 2 * limit) return false
-    if (population.count < limit) return true
-    // Several at once, because finding the first entry of a `Map` passes all that were deleted before it.
-    const wanted = Math.max(limit - 1 - Math.floor(limit / 1000), population.count - 1000)
-    for (const [entity, table] of population.idle) {
-      table.close(entity)
-      if (population.count <= wanted) return true
-    }
-    return population.count < limit
+    // A kind with a higher limit may have left the process far above this one, so a call closes only so many.
+    const wanted = Math.max(limit - 1, population.count - 1000)
+    while (population.count > wanted && population.idle.first !== undefined) population.idle.first()
+    return population.count <= wanted
   }
 
   #watch(entity: Entity<Handlers>, millis: number, message: string): void {
@@ -238,7 +238,7 @@ export class EntityTable<Handlers> {
 
   /** The build has the trace and the label of the first call, but no caller can abort it. */
   #build({ asked, run }: Waiter<Handlers>, waiting: Set<Waiter<Handlers>>): void {
-    const { build, services } = this.#options
+    const { build, fork } = this.#options
     const { key } = asked
     const held = { name: run.attempt.name, key, isHeld: true }
     const entity: Entity<Handlers> = {
@@ -251,6 +251,7 @@ export class EntityTable<Handlers> {
       stoppable: undefined,
       waiting,
       idleSinceMillis: 0,
+      idle: undefined,
       deadlineMillis: undefined,
       watch: undefined,
       held
@@ -269,23 +270,16 @@ export class EntityTable<Handlers> {
         entity.handlers = handlers
       }
     )
-    const ended = (then: () => void): void => {
+    const fiber = fork(building, { ...run, held }, "entity")
+    fiber.addObserver((exit) => {
       entity.stoppable = undefined
-      if (entity.state === "building") then()
+      if (entity.state === "building")
+        if (Exit.isSuccess(exit)) this.#open(entity)
+        else this.#fail(entity, Cause.squash(exit.cause))
       this.release(entity)
-    }
-    const abort = effectHandler(
-      () => building,
-      services,
-      "entity"
-    )(asked, {
-      ...run,
-      held,
-      answer: () => ended(() => this.#open(entity)),
-      fail: (thrown) => ended(() => this.#fail(entity, asAnnotated(thrown).value))
     })
     if (entity.state !== "building") return
-    entity.stoppable = new Set([abort])
+    entity.stoppable = new Set([() => fiber.interruptUnsafe()])
     this.#watch(entity, hangMillis, "the build of an entity has not ended")
   }
 
@@ -318,6 +312,7 @@ export class EntityTable<Handlers> {
   }
 
   #finalize(entity: Entity<Handlers>): void {
+    entity.idle = undefined
     entity.held.isHeld = true
     const finalizers = Scope.closeUnsafe(entity.scope, entity.exit)
     if (finalizers === undefined) return this.#remove(entity)
@@ -349,7 +344,7 @@ export class EntityTable<Handlers> {
 
   #closeIdle(nowMillis: number): void {
     let count = 0
-    for (const entity of this.#idle) {
+    for (let entity = this.#idle.first; entity !== undefined; entity = this.#idle.first) {
       const dueMillis = entity.idleSinceMillis + this.#options.idleMillis
       if (dueMillis > nowMillis) return this.#sweepAt(Math.max(dueMillis, nowMillis + sweepMillisMin))
       if (count++ === closesPerTurn) return this.#sweepAt(nowMillis + 1)

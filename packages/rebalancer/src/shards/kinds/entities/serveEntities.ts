@@ -2,11 +2,19 @@
 import { monotonicMillisOf } from "@coterie/membership"
 import { type Alarm, makeAlarm } from "@coterie/membership/internal/alarm"
 import { checkOptions, duration, OptionInvalid, timeProblem, withDefault } from "@coterie/membership/internal/options"
-import { Cause, Clock, Context, Duration, Effect, Function, Predicate, Schema, type Scope, Stream } from "effect"
+import { Cause, Clock, Context, Duration, Effect, Exit, Function, Predicate, Schema, type Scope, Stream } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
 
 import type { NoAnswer } from "../../calls/Attempt.ts"
-import { type Abort, DeclaredError, effectHandler, type HandlerRun, withoutSpan } from "../../calls/handlers.ts"
+import {
+  type Abort,
+  DeclaredError,
+  type ForkHandler,
+  forkHandlersWith,
+  type HandlerRun,
+  thrownBy,
+  withoutSpan
+} from "../../calls/handlers.ts"
 import { HeldKey } from "../../calls/HeldKey.ts"
 import { KeyQueues } from "../../calls/oneAtATime.ts"
 import { describeThrown } from "../../calls/values.ts"
@@ -50,6 +58,7 @@ export const kindEntities = (methods: ReadonlyArray<Method>, shards: number) => 
 interface Serving {
   readonly table: EntityTable<Handlers>
   readonly services: Context.Context<never>
+  readonly fork: ForkHandler
   readonly requests: RequestHandler["Service"]
   readonly metricsOf: ReturnType<typeof methodMetrics>
   readonly wakeUps: WakeUps | undefined
@@ -70,6 +79,7 @@ const serveEntities = Effect.fnUntraced(function* (
   const requests = yield* RequestHandler
   if (served.has(requests)) return yield* Effect.die(new Error("entities was called twice in the run of one shard"))
   const services = withoutSpan(yield* Effect.context())
+  const fork = forkHandlersWith(services)
   const clock = yield* Clock.Clock
   const alarms = options.alarms && (yield* serveAlarms(options.alarms, shards))
   const wakeUps = alarms?.wakeUps
@@ -79,6 +89,7 @@ const serveEntities = Effect.fnUntraced(function* (
   const table: EntityTable<Handlers> = new EntityTable({
     build: (key) => Effect.map(build(key), checkMembers),
     services,
+    fork,
     clock,
     idleMillis: Duration.toMillis(idle),
     limit,
@@ -94,7 +105,7 @@ const serveEntities = Effect.fnUntraced(function* (
     table.close(entity)
     wakeUps?.noLaterThan(entity.key, clock.currentTimeMillisUnsafe() + rebuildMillis)
   }
-  const serving = { table, services, requests, metricsOf, wakeUps, discard }
+  const serving = { table, services, fork, requests, metricsOf, wakeUps, discard }
   const calls = table.handler(startCall(serving), (asked, change) => methodOf(asked).countWaiting(change))
   const named = (ofStreams: boolean) =>
     new Map(methods.filter(({ isStream }) => isStream === ofStreams).map((method) => [method.name, method]))
@@ -150,20 +161,19 @@ const overdue: NoAnswer = { _tag: "Unknown", code: "ownerLost", detail: "its ent
  * the same. So it is interrupted only after `handOver`, and then the entity closes too: its memory may be out of date.
  */
 const startCall =
-  ({ discard, metricsOf, services, table, wakeUps }: Serving): Start<Handlers> =>
+  ({ discard, fork, metricsOf, table, wakeUps }: Serving): Start<Handlers> =>
   (entity, asked, run) => {
     const { method, payload } = requestOf(asked)
     const startMillis = monotonicMillisOf(run.clock)
     let limit: Alarm | undefined
     let hasEnded = false
     let isInterrupted = false
-    const end = (finish: () => void): void => {
+    const end = (): void => {
       hasEnded = true
       limit?.clear()
       metricsOf(method).observe(monotonicMillisOf(run.clock) - startMillis)
       if (wakeUps !== undefined && entity.state === "live") noteDeadline(wakeUps, entity)
       table.release(entity)
-      finish()
     }
     const handle = () =>
       Effect.scoped(
@@ -172,25 +182,24 @@ const startCall =
           : handlerOf<Effect.Effect<unknown, unknown, Scope.Scope>>(entity, method)(payload)
       )
     table.use(entity)
-    const interrupt = effectHandler(
-      () => encodeOutcome(handle, method),
-      services,
-      method.isTraced.server && method.name
-    )(asked, {
-      ...run,
-      answer: (value) => end(() => run.answer(value)),
-      fail: (thrown) => {
-        if (isDefect(thrown)) discard(entity)
-        // Nobody else hears of it if the caller has given up.
-        if (limit !== undefined && !(thrown instanceof DeclaredError))
-          run.count(Cause.fail(isInterrupted ? "it outlasted its caller by handOver" : asAnnotated(thrown).value))
-        end(() => (isInterrupted ? run.end(overdue) : run.fail(thrown)))
+    const fiber = fork(encodeOutcome(handle, method), run, method.isTraced.server && method.name)
+    fiber.addObserver((exit) => {
+      if (Exit.isSuccess(exit)) {
+        end()
+        return run.answer(exit.value)
       }
+      const thrown = thrownBy(exit.cause)
+      if (isDefect(thrown)) discard(entity)
+      // Nobody else hears of it if the caller has given up.
+      if (limit !== undefined && !(thrown instanceof DeclaredError))
+        run.count(Cause.fail(isInterrupted ? "it outlasted its caller by handOver" : asAnnotated(thrown).value))
+      end()
+      return isInterrupted ? run.end(overdue) : run.fail(thrown)
     })
     const stop = (): void => {
       isInterrupted = true
       discard(entity)
-      interrupt()
+      fiber.interruptUnsafe()
     }
     const abort: Abort = (why) => {
       if (hasEnded) return
