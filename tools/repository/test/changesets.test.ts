@@ -62,7 +62,9 @@ describe("a release", () => {
   })
 
   it("has given each package a changelog entry, and the chart the agent's version", () => {
-    for (const { folder, version } of packageFolders.map(readPackage))
+    // The changelogs start at 2.0.
+    const released = packageFolders.map(readPackage).filter(({ version }) => !version.startsWith("1."))
+    for (const { folder, version } of released)
       assert.include(read(`packages/${folder}/CHANGELOG.md`), `\n## ${version}\n`)
     const { version } = readPackage("node-agent")
     assert.include(read("deploy/helm/coterie/Chart.yaml"), `\nversion: ${version}\nappVersion: ${version}\n`)
