@@ -1,4 +1,6 @@
 /** The benchmarks by name. */
+import { randomInt } from "node:crypto"
+
 import { backupBenchmark } from "./backup/backupBenchmark.ts"
 import { callsBenchmark, callsTables } from "./calls/callsBenchmark.ts"
 import { checkBenchmark } from "./check/checkBenchmark.ts"
@@ -9,6 +11,7 @@ import { deployTables } from "./deploy/deployTables.ts"
 import { electionBenchmark } from "./election/electionBenchmark.ts"
 import { executableBenchmark } from "./executable/executableBenchmark.ts"
 import { failoverBenchmark, failoverTable } from "./failover/failoverBenchmark.ts"
+import { featuresBenchmark } from "./features/featuresBenchmark.ts"
 import type { BenchmarkReport } from "./harness/BenchmarkReport.ts"
 import { timingTable } from "./harness/timingTable.ts"
 import { idleBenchmark, idleTable } from "./idle/idleBenchmark.ts"
@@ -86,6 +89,8 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
     }
   },
   executable: ({ rounds = 15, seconds = 20 }) => executableBenchmark(rounds, seconds),
+  features: ({ rounds = 3, scenarios, seed = randomInt(1, 1e9) }) =>
+    featuresBenchmark({ rounds, scenarios, seed }, say),
   import: ({ checkouts, rounds = 11 }) => importBenchmark(rounds, checkouts),
   judge: ({ checkouts, rounds = 1000, seed = 1 }) => judgeBenchmark(rounds, seed, checkouts),
   lead: ({ rounds = 3, seconds = 10 }) => leadBenchmark({ rounds, leaseSeconds: seconds }, say),

@@ -1,6 +1,7 @@
 /** The ways to run a job on one replica that `bench -- cron` compares. Each loads only its own packages. */
-import { createRequire } from "node:module"
 import { setTimeout } from "node:timers/promises"
+
+import { openRedlock } from "./openRedlock.ts"
 
 /** What a replica gives its system. */
 export interface CronSetting {
@@ -34,12 +35,6 @@ const coterie = async ({ leaseMillis, periodMillis, run, store, warned }: CronSe
   return { onTick: (name, tick) => runOnce({ name, period: periodMillis }, () => run(name, tick)), stop }
 }
 
-/** The package has no types. */
-type Redlock = new (
-  clients: ReadonlyArray<unknown>,
-  options: { readonly retryCount: number }
-) => { lock(name: string, millis: number): Promise<{ unlock(): Promise<void> }> }
-
 /**
  * Every replica tries the job's lock at each tick. The lock is released after the job, but not before `keptShare` of a
  * period.
@@ -47,10 +42,7 @@ type Redlock = new (
 const redlock =
   (keptShare: number) =>
   async ({ leaseMillis, periodMillis, run, store }: CronSetting): Promise<Opened> => {
-    const { Redis } = await import("ioredis")
-    const locks = new (createRequire(import.meta.url)("redlock") as Redlock)([new Redis(store)], {
-      retryCount: 0
-    })
+    const locks = await openRedlock(store, { retryCount: 0 })
     const calls = new Set<Promise<void>>()
     const runLocked = async (job: string, tick: number) => {
       const lock = await locks.lock(job, leaseMillis).catch(() => undefined)

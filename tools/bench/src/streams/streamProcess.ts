@@ -2,7 +2,9 @@
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises"
 
 import { percentile } from "@coterie/tools-trials/harness/latencies"
+import { drawFrom } from "@coterie/tools-trials/harness/randomNumbers"
 
+import { drawText } from "../harness/drawText.ts"
 import { type Message, now, type Place, rooms } from "./StreamSystem.ts"
 import { streamSystems, type SystemName } from "./streamSystems.ts"
 
@@ -19,19 +21,26 @@ export interface Received {
   readonly p99Millis: number
 }
 
+/** The messages to write. */
+export interface Round {
+  readonly messages: number
+  /** By default, the writer goes as fast as it can. */
+  readonly perSecond?: number
+  /** Draws the texts. */
+  readonly seed?: number
+}
+
 /** What the parent asks for. */
 export type Order =
   /** The writer greets every room. A reader answers whether it has been greeted in all. */
   | { readonly _tag: "Greet" }
-  /** As fast as it can, or at this rate. */
-  | { readonly _tag: "Write"; readonly messages: number; readonly perSecond?: number | undefined }
+  | ({ readonly _tag: "Write" } & Round)
   /** Answers `Received`. */
   | { readonly _tag: "Await"; readonly messages: number }
 
 const { place, role, system: name } = JSON.parse(process.argv[2] ?? "{}") as EndSettings
 const { system } = await streamSystems[name]()
 
-const text = "x".repeat(64)
 const greeted = new Set<string>()
 let latencies: Array<number> = []
 let firstSentAt = Infinity
@@ -47,12 +56,14 @@ const onMessage = ({ number, room, sentAt }: Message): void => {
 const publish = role === "writer" ? await system.write(place) : undefined
 if (role === "reader") await system.read(place, onMessage)
 
-const write = async (messages: number, perSecond: number | undefined): Promise<true> => {
+const write = async ({ messages, perSecond, seed = 1 }: Round): Promise<true> => {
+  const draw = drawFrom(seed)
+  const texts = Array.from({ length: messages }, () => drawText(draw, 24))
   const began = now()
   for (let number = 0; number < messages;) {
     const due = perSecond === undefined ? number + 100 : ((now() - began) * perSecond) / 1000
     for (; number < Math.min(due, messages); number++)
-      publish?.({ room: rooms[number % rooms.length] ?? "", number, sentAt: now(), text })
+      publish?.({ room: rooms[number % rooms.length] ?? "", number, sentAt: now(), text: texts[number] ?? "" })
     await (perSecond === undefined ? nextTurn() : sleep(1))
   }
   return true
@@ -69,9 +80,9 @@ const received = async (messages: number): Promise<Received> => {
 }
 
 const obey = async (order: Order): Promise<boolean | Received> => {
-  if (order._tag === "Write") return write(order.messages, order.perSecond)
+  if (order._tag === "Write") return write(order)
   if (order._tag === "Await") return received(order.messages)
-  for (const room of rooms) publish?.({ room, number: -1, sentAt: 0, text })
+  for (const room of rooms) publish?.({ room, number: -1, sentAt: 0, text: "" })
   return greeted.size === rooms.length
 }
 

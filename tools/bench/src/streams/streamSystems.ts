@@ -3,6 +3,7 @@
 /** The systems by the names that tables give them. Each process loads only its own. */
 export const streamSystems = {
   "Coterie, sealed": () => import("./systems/coterie.ts"),
+  "Coterie, entities": () => import("./systems/entities.ts"),
   "Socket.IO with Redis": () => import("./systems/socketIo.ts"),
   "Effect Cluster": () => import("./systems/effectCluster.ts"),
   "direct WebSocket": () => import("./systems/webSocket.ts")

@@ -2,12 +2,8 @@
  * Messages from a writer at one process to readers at two others, beside Socket.IO, Effect's cluster and a direct
  * WebSocket; then forwarded HTTP requests, and 10,000 open streams.
  */
-import { mkdtempSync, rmSync } from "node:fs"
-import { tmpdir } from "node:os"
-import { join } from "node:path"
-
-import { freePorts, startPostgres, startRedisCluster } from "@coterie/tools-engines"
 import { CommandError } from "@coterie/tools-trials/harness/CommandError"
+import { tempDirectory } from "@coterie/tools-trials/harness/directories"
 import { percentile } from "@coterie/tools-trials/harness/latencies"
 import { markdownTable } from "@coterie/tools-trials/harness/table"
 import { Effect } from "effect"
@@ -15,7 +11,7 @@ import { Effect } from "effect"
 import { forkProgram } from "../harness/forkProgram.ts"
 import type { ManyOrder, ManySettings, Strain } from "./manyStreamsProcess.ts"
 import { httpClients, type HttpRow, measureHttp } from "./measureHttp.ts"
-import type { EndSettings, Order, Received } from "./streamProcess.ts"
+import { startSystem } from "./startSystem.ts"
 import { now } from "./StreamSystem.ts"
 import { streamSystems, type SystemName } from "./streamSystems.ts"
 
@@ -50,42 +46,6 @@ const itemMillis = 1000
 /** Leases are renewed this often, so a shorter stall makes no renewal miss its turn. */
 const renewalMillis = 1000
 
-const temporaryFolder = Effect.acquireRelease(
-  Effect.sync(() => mkdtempSync(join(tmpdir(), "coterie-streams-"))),
-  (path) => Effect.sync(() => rmSync(path, { recursive: true, force: true }))
-)
-
-const serverOf = Effect.fnUntraced(function* (system: SystemName) {
-  if (system === "Effect Cluster") return (yield* startPostgres()).url
-  if (system !== "Socket.IO with Redis") return ""
-  return (yield* startRedisCluster({ primaries: 1 })).primaries[0]?.url ?? ""
-})
-
-/** Starts a writer and two readers, and gives the way to measure a round at the slower reader. */
-const startSystem = Effect.fnUntraced(function* (system: SystemName) {
-  const [port = 0] = yield* Effect.promise(() => freePorts(1))
-  const place = { port, folder: yield* temporaryFolder, server: yield* serverOf(system) }
-  const start = (role: EndSettings["role"]) =>
-    forkProgram<Order>(new URL("streamProcess.ts", import.meta.url), {
-      system,
-      role,
-      place
-    } satisfies EndSettings)
-  const writer = yield* start("writer")
-  const readers = yield* Effect.all([start("reader"), start("reader")], { concurrency: 2 })
-  const askReaders = <A>(order: Order) => Effect.forEach(readers, ({ ask }) => ask<A>(order))
-  while ((yield* askReaders<boolean>({ _tag: "Greet" })).includes(false))
-    yield* Effect.andThen(writer.ask({ _tag: "Greet" }), Effect.sleep(200))
-  return Effect.fnUntraced(function* (round: { readonly messages: number; readonly perSecond?: number }) {
-    yield* writer.ask({ _tag: "Write", ...round })
-    const received = yield* askReaders<Received>({ _tag: "Await", messages: round.messages })
-    return {
-      perSecond: (1000 * round.messages) / Math.max(...received.map(({ millis }) => millis)),
-      p99Millis: Math.max(...received.map(({ p99Millis }) => p99Millis))
-    }
-  })
-})
-
 /** The systems take turns within each round, so that a change in the machine's load hits all alike. */
 const measureSystems = Effect.fnUntraced(function* (systems: ReadonlyArray<SystemName>, rounds: number) {
   const started = yield* Effect.forEach(systems, startSystem)
@@ -111,7 +71,7 @@ const measureSystems = Effect.fnUntraced(function* (systems: ReadonlyArray<Syste
 }, Effect.scoped)
 
 const measureMany = Effect.gen(function* () {
-  const folder = yield* temporaryFolder
+  const folder = yield* tempDirectory("streams")
   const start = (self: string) =>
     forkProgram<ManyOrder>(new URL("manyStreamsProcess.ts", import.meta.url), {
       self,
@@ -160,7 +120,7 @@ export const streamsBenchmark = async (options: {
     throw new CommandError("the scenarios are http and many")
   const runs = (scenario: string) => scenarios.length === 0 || scenarios.includes(scenario)
   const rows = scenarios.length > 0 ? [] : await Effect.runPromise(measureSystems(systems, rounds))
-  const measuringHttp = Effect.scoped(Effect.flatMap(temporaryFolder, (folder) => measureHttp(folder, rounds)))
+  const measuringHttp = Effect.scoped(Effect.flatMap(tempDirectory("streams"), (folder) => measureHttp(folder, rounds)))
   const http = runs("http") ? await Effect.runPromise(measuringHttp) : []
   const many = runs("many") ? await Effect.runPromise(measureMany) : undefined
   return {
@@ -175,6 +135,7 @@ const behindPeers = (rows: ReadonlyArray<StreamsRow>): ReadonlyArray<string> => 
   const ours = rows.find(({ system }) => system === "Coterie, sealed")
   if (ours === undefined) return []
   return rows.flatMap(({ p99Millis, perSecond, system }) => {
+    if (system.startsWith("Coterie")) return []
     if (system === "direct WebSocket")
       return ours.perSecond < perSecond / 2 ? [`less than half the messages of a ${system}`] : []
     return [

@@ -1,19 +1,13 @@
 /** Coterie's APIs for Effect, on a `ShardCluster`. */
-import { join } from "node:path"
-
-import type { Election } from "@coterie/election"
-import type { Membership, PeerCalls } from "@coterie/membership"
 import { ShardKind } from "@coterie/rebalancer"
-import { ShardCluster } from "@coterie/rebalancer/ShardCluster"
-import { Effect, Layer, Logger, ManagedRuntime } from "effect"
+import { Effect, ManagedRuntime } from "effect"
 import { RpcGroup } from "effect/rpc"
 
+import { type Hosted, onCluster } from "../../harness/onCluster.ts"
 import type { CallSystem, Message, Method, Place } from "../CallSystem.ts"
 import { rpcOf } from "./rpcOf.ts"
 
 const space = { name: "bench", shards: 64 } as const
-
-type Hosted<A> = Layer.Layer<A, never, Election | Membership | PeerCalls>
 
 interface Api<A> {
   readonly owner: Hosted<A>
@@ -24,8 +18,7 @@ interface Api<A> {
 
 const systemOf = <A>(apiOf: (method: Method) => Api<A>): CallSystem => {
   const start = async (layer: Hosted<A>, ready: Api<A>["ready"], { folder }: Place) => {
-    const cluster = ShardCluster.layer({ name: space.name, store: `sqlite:${join(folder, "shards.db")}` })
-    const runtime = ManagedRuntime.make(layer.pipe(Layer.provide(cluster), Layer.provide(Logger.layer([]))))
+    const runtime = ManagedRuntime.make(onCluster(layer, folder))
     await runtime.runPromise(ready)
     return runtime
   }

@@ -4,22 +4,12 @@
  */
 import { NodeClusterSocket } from "@effect/platform-node"
 import { PgClient } from "@effect/sql-pg"
-import { Effect, Layer, Option, PubSub, Redacted, Schema, Scope, Stream } from "effect"
+import { Effect, Layer, Logger, Option, Redacted, Scope, Stream } from "effect"
 import { Entity, RunnerAddress } from "effect/cluster"
-import { Rpc } from "effect/rpc"
 
-import { type Message, type Place, rooms, type StreamSystem } from "../StreamSystem.ts"
+import { type Place, rooms, type StreamSystem } from "../StreamSystem.ts"
+import { makeTopics, Watch } from "./topics.ts"
 
-const Watch = Rpc.make("Watch", {
-  payload: { room: Schema.String },
-  success: Schema.Struct({
-    room: Schema.String,
-    number: Schema.Finite,
-    sentAt: Schema.Finite,
-    text: Schema.String
-  }),
-  stream: true
-})
 const Room = Entity.make("Room", [Watch])
 const forever = Scope.provide(Scope.makeUnsafe())
 const postgres = ({ server }: Place) => PgClient.layer({ url: Redacted.make(server) })
@@ -27,12 +17,8 @@ const postgres = ({ server }: Place) => PgClient.layer({ url: Redacted.make(serv
 /** Effect's cluster. */
 export const system: StreamSystem = {
   write: async (place) => {
-    const topics = new Map(rooms.map((room) => [room, Effect.runSync(PubSub.unbounded<Message>())]))
-    const topicOf = (room: string) => topics.get(room) as PubSub.PubSub<Message>
-    await Room.toLayer(
-      { Watch: ({ payload }) => Stream.fromPubSub(topicOf(payload.room)) },
-      { concurrency: "unbounded" }
-    ).pipe(
+    const { publish, watch } = makeTopics()
+    await Room.toLayer({ Watch: ({ payload }) => watch(payload.room) }, { concurrency: "unbounded" }).pipe(
       Layer.provide(
         NodeClusterSocket.layer({
           storage: "sql",
@@ -40,11 +26,12 @@ export const system: StreamSystem = {
         })
       ),
       Layer.provide(postgres(place)),
+      Layer.provide(Logger.layer([])),
       Layer.build,
       forever,
       Effect.runPromise
     )
-    return (message) => void PubSub.publishUnsafe(topicOf(message.room), message)
+    return publish
   },
   read: (place, onMessage) =>
     Effect.gen(function* () {
