@@ -1,5 +1,5 @@
 /** Lets the loop work on a made-up cluster under faults, and judges each of its steps with the checks of `followPlans`. */
-import { Clock, Effect, Fiber, Layer, Logger } from "effect"
+import { Clock, Effect, Fiber, Layer, Logger, Option, Semaphore } from "effect"
 import { TestClock } from "effect/testing"
 import * as fc from "fast-check"
 
@@ -132,6 +132,8 @@ const makeWorld = (input, settings, scenario, ends) => {
     failingShards: failing?.shards.map((shard) => shard % input.shards.length) ?? [],
     /** Readings since its move, by shard. */
     lags: new Map(),
+    /** Held while a plan is being made. A long search runs in a thread, which the test's clock does not wait for. */
+    planning: Semaphore.makeUnsafe(1),
     isPaused: false,
     isReadBad: false
   }
@@ -265,13 +267,14 @@ const makeWorld = (input, settings, scenario, ends) => {
     demand(!world.isReadBad, () => "a metric is missing")
     return makeSnapshot({ ...cluster, nodes: input.nodes, shards: cluster.shards.map(reported) })
   }).pipe(Effect.tap(Effect.sleep(readMillis)))
+  const holdingPermit = ({ plan }) => ({ plan: (snapshot) => world.planning.withPermit(plan(snapshot)) })
   const layer = Layer.provide(Rebalancer.layerPlacement({ ...options, interval: intervalMillis, history: 1 }), [
     Layer.succeed(Placement, { read }),
     Layer.succeed(MigrationDispatcher, {
       dispatch,
       ...Object.fromEntries(methods.map((name) => [name, optional[name]]))
     }),
-    Planner.layer(settings),
+    Layer.provide(Layer.effect(Planner, Effect.map(Effect.service(Planner), holdingPermit)), Planner.layer(settings)),
     ElectionGate.layerAlwaysReady
   ])
   return Object.assign(world, { finish, layer })
@@ -338,6 +341,8 @@ export const followLoop = (input, settings, scenario, ends = new Set<string>()) 
     let loop = yield* Effect.forkChild(leader.run())
     const wait = Effect.gen(function* () {
       yield* Effect.andThen(TestClock.adjust(intervalMillis), settle)
+      while (Option.isNone(yield* world.planning.withPermitsIfAvailable(1)(Effect.void)))
+        yield* Effect.andThen(world.planning.withPermit(Effect.void), settle)
       demand(world.broken.length === 0, () => world.broken[0].message)
       const backoff = (yield* leader.lastDecided)?.snapshot.backoff
       demand(

@@ -5,6 +5,7 @@ import { seededRandom } from "@coterie/tools-wan/hub/seededRandom"
 import { assert, describe, it } from "vitest"
 
 import { judge } from "../../src/judge/judge.ts"
+import { judgeLargeClusters } from "../../src/judge/largeClusters.ts"
 import { leastCopied } from "../../src/judge/movedLoad.ts"
 
 /** The planner, with each snapshot or plan changed. */
@@ -77,8 +78,18 @@ describe("the planner", () => {
     assert.isAtMost(moved, 1.1 * least)
   })
 
-  it("leaves no node hot that one step would cool", () => {
-    assert.isEmpty(judge(planner, named("one step cools 1")).findings)
+  it.each(all("moves little"))("moves at most a fifth more load than the solver: $name", (given) => {
+    const { copied, end, findings } = judge(planner, given)
+    assert.isEmpty(findings)
+    assert.isAtMost(copied.load, 1.2 * leastCopied(given.cluster, end).load)
+  })
+
+  it("moves at most a tenth more load than a lower bound, with 100,000 replicas", { timeout: 60_000 }, () => {
+    assert.isEmpty(judgeLargeClusters(planner).filter(({ ratio }) => ratio > 1.1))
+  })
+
+  it.each(all("one step cools"))("leaves no node hot that one step would cool: $name", (given) => {
+    assert.isEmpty(judge(planner, given).findings)
   })
 })
 

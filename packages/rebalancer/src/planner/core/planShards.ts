@@ -9,7 +9,8 @@
  * 2. Repair (`repair/repair.ts`): empty dead and draining nodes, add missing copies, and obey pins, tenants, failure
  *    domains and limits.
  * 3. Balance, if a node is still out of balance beyond doubt (`balance/trigger.ts`). Equal copies are simply counted
- *    (`balance/evenCounts.ts`). In a small cluster, look for a way to copy less (`balance/moveLess.ts`).
+ *    (`balance/evenCounts.ts`). In a small cluster, look for a better balance if a node stays hot, and then for a way
+ *    to copy less (`balance/moveLess.ts`).
  * 4. Redirect the repairs that would queue at one node (`repair/spreadRepairs.ts`).
  * 5. Turn the difference from the start into moves and waves (`schedule/`), and cut them to the allowed number.
  *
@@ -110,17 +111,21 @@ export const planLayout = (prepared: Prepared, settings: PlannerSettings): Expla
   const task = { snapshot, layout, before, settings, unsettled: findUnsettled(snapshot, before, drops) }
   const mayRedraft = !hasCounts && outcome.wasHot
   const mayRearrange = mayRedraft && snapshot.prefersRuns !== true
-  if (mayRearrange && outcome.sequence === undefined && isSmall(layout)) economize(task, search, outcome)
+  const fullestMin = mayRearrange ? Math.max(...bounds.fullest) : Infinity
+  // A repair has no choice of what to copy, unless it has a cause: then another copy might do.
+  const hasChoice = outcome.wasHot || outcome.mended.size > 0
+  const mayEconomize = hasChoice && !hasCounts && snapshot.prefersRuns !== true && isSmall(layout)
+  const mended = mayEconomize ? economize(task, search, outcome, fullestMin) : outcome.mended
   if (outcome.hasRuns !== true && outcome.sequence === undefined) spreadRepairs(task)
   const decided = draftPlan(
     {
       ...task,
       imbalance: imbalanceIn(layout, settings, hasCounts),
       balanceSingly: (again) => (hasCounts ? evenCounts(again) : mayRedraft && balance(again, settings, true)),
-      fullestMin: mayRearrange ? Math.max(...bounds.fullest) : Infinity,
+      fullestMin,
       search
     },
-    outcome
+    { ...outcome, mended }
   )
   if (search.effort <= 0) prepared.onExhausted?.()
   const found = { ...findings, layout, initialLoad: initial.load, isUncertain }

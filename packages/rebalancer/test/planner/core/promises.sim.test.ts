@@ -169,6 +169,22 @@ describe("plans that are carried out until one is empty", () => {
     assert.isDefined(followPlans(cluster, { maxMoves: 1, seed: 275, start: 0.3, settle: 0.1 }).plan.rest)
   })
 
+  it("don't scatter a tenant by a part of a repair that happens to improve the balance", () => {
+    const limits = [
+      [152, 151],
+      [152, 121],
+      [113, 161],
+      [124, 134]
+    ]
+    const nodes = limits.map((limit, id) => ({ id: `${id}`, limit }))
+    const bytes = [4, 5, 28, 10, 39, 15, 38, 51, 48, 28, 9, 9, 46, 52]
+    const cpu = [28, 2, 48, 25, 59, 11, 7, 36, 53, 7, 31, 7, 27, 22]
+    const shards = "33230232113230".split("").map((on, shard) => ({ replicas: [on], load: [bytes[shard], cpu[shard]] }))
+    const tenants = [{ nodesMax: 1, shards: [1, 3, 6, 8, 10, 12] }]
+    const cluster = { dimensions: ["bytes", "cpu"], nodes, shards, tenants, resting: [9], prefersRuns: true }
+    assert.isDefined(followPlans(cluster, { maxMoves: 1 }).plan.rest)
+  })
+
   it("don't make room for one chain of moves, and then take it back for another", () => {
     const limits = [95, 76, 75, 82, 86]
     const nodes = "12102".split("").map((zone, id) => ({ id: `${id}`, domains: [zone], limit: [limits[id]] }))

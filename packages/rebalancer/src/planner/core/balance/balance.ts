@@ -3,7 +3,7 @@ import { fullestIn, restore, standingOf } from "../model/layout.ts"
 import type { Search } from "../model/search.ts"
 import type { PlannerSettings } from "../model/settings.ts"
 import { isSmall } from "../repair/repack.ts"
-import { fillEmpty } from "./fill.ts"
+import { filledLevel, fillEmpty } from "./fill.ts"
 import { spreadGiants } from "./giants.ts"
 import { handOverLeads } from "./leads.ts"
 import { rounding } from "./progress.ts"
@@ -36,7 +36,7 @@ export const balance = (search: Search, settings: PlannerSettings, isSingly = fa
     if (fullestIn(layout) > fullest - rounding) restore(layout, found)
   }
   if (!isSingly && fullestIn(layout) > 1 + settings.start) spreadGiants(search)
-  fillEmpty(search, 1 - 2 * settings.start, 1 - settings.start)
+  fillEmpty(search, 1 - 2 * settings.start, filledLevel(settings))
   prune(search, 1 - settings.start)
   // The nodes are compared by rank, so that a move between two hot nodes counts too.
   const gain = deviations(layout, settings).reduce((sum, left, rank) => sum + Math.max(0, before[rank]! - left), 0)

@@ -2,8 +2,15 @@
 import { copiesAt, firstLoadOf, fullness, fullnessWith, type Layout, loadsOf, place } from "../model/layout.ts"
 import { mayBalance } from "../model/rules.ts"
 import type { Search } from "../model/search.ts"
+import type { PlannerSettings } from "../model/settings.ts"
 import { isWorthCopying } from "./copyCost.ts"
 import { scatterByRow, shuffledNodes } from "./ties.ts"
+
+/**
+ * How full an empty node becomes. It is between the level at which balancing starts and the fair share, so that a small
+ * change of load does not start it again.
+ */
+export const filledLevel = ({ start }: PlannerSettings): number => 1 - 1.5 * start
 
 /** Fills each node that is below `from` until it reaches `upTo`, or nobody has a shard that would be better off there. */
 export const fillEmpty = (search: Search, from: number, upTo: number): void => {
@@ -17,7 +24,7 @@ export const fillEmpty = (search: Search, from: number, upTo: number): void => {
     while (fullness(layout, node) < upTo && search.effort > 0) {
       const donor = fullestDonor(search, donors, drained)
       if (donor < 0 || fullness(layout, donor) <= fullness(layout, node)) break
-      const row = bestGift(search, donor, node, (scatter ??= scatterByRow(layout)))
+      const row = bestGift(search, donor, { node, upTo }, (scatter ??= scatterByRow(layout)))
       if (row < 0) drained[donor] = 1
       else place(layout, row, node)
     }
@@ -39,14 +46,20 @@ const fullestDonor = (search: Search, donors: ReadonlyArray<number>, drained: Ui
 }
 
 /** A large copy with which the new node does not become fuller than the donor is without it; -1 for none. */
-const bestGift = (search: Search, donor: number, node: number, scatter: Float32Array): number => {
+const bestGift = (
+  search: Search,
+  donor: number,
+  { node, upTo }: { readonly node: number; readonly upTo: number },
+  scatter: Float32Array
+): number => {
   const { layout } = search
+  const weights = weightsAt(layout, node, upTo)
   const rows = copiesAt(layout, donor)
   search.effort -= rows.length * layout.dimensions
   let best = -1
   let largest = 0
   for (const row of rows) {
-    const size = sizeAt(layout, row, node) * scatter[row]!
+    const size = sizeBy(layout, row, weights) * scatter[row]!
     if (size <= largest || layout.rules.resting[Math.floor(row / layout.copies)] === 1) continue
     const isFair = fullnessWith(layout, node, row, 1) <= Math.max(fullnessWith(layout, donor, row, -1), search.goal)
     if (
@@ -62,12 +75,19 @@ const bestGift = (search: Search, donor: number, node: number, scatter: Float32A
   return best
 }
 
-const sizeAt = (layout: Layout, row: number, node: number): number => {
+/**
+ * A dimension counts by what the node still lacks of it. The node would otherwise be full in one and half empty in
+ * another.
+ */
+const weightsAt = ({ dimensions, load, perShare }: Layout, node: number, upTo: number): Float64Array =>
+  perShare
+    .subarray(node * dimensions, (node + 1) * dimensions)
+    .map((perLoad, d) => perLoad * (upTo - load[node * dimensions + d]! * perLoad))
+
+const sizeBy = (layout: Layout, row: number, weights: Float64Array): number => {
   const loads = loadsOf(layout, row)
   const first = firstLoadOf(layout, row)
   let size = 0
-  for (let d = 0; d < layout.dimensions; d++) {
-    size = Math.max(size, loads[first + d]! * layout.perShare[node * layout.dimensions + d]!)
-  }
+  for (let d = 0; d < layout.dimensions; d++) size += loads[first + d]! * weights[d]!
   return size
 }

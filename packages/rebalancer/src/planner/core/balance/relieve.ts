@@ -53,7 +53,7 @@ export const relieve = (search: Search, mayExchange = true): void => {
 }
 
 /** A sequence takes several moves, so it must lower the fullest of its nodes by this part. */
-const sequenceGainMin = 0.02
+export const sequenceGainMin = 0.02
 
 /** The parts by which `relieveTogether` should try to lower the fullest node, in this order. */
 export const sequenceGains = [0.1, 0.05, sequenceGainMin]

@@ -2,7 +2,7 @@
  * Turns the result of a search into the moves that one plan can make. If those achieve nothing, it looks for smaller
  * steps that do.
  */
-import { moveLess } from "../balance/moveLess.ts"
+import { coolFullest, moveLess } from "../balance/moveLess.ts"
 import { type Imbalance, rounding } from "../balance/progress.ts"
 import { relieveTogether, sequenceGains } from "../balance/relieve.ts"
 import { copyOfLayout, fullestIn, type Layout, restore, standingOf, startFromHere, takeStep } from "../model/layout.ts"
@@ -65,7 +65,12 @@ const draftInOrder = (task: Task, searched: SearchOutcome): Decided => {
   const stranded = findStranded(layout, snapshot)
   const whole = draftOf(task, searched)
   const { count } = whole.scheduled.moves
-  const isGood = count === 0 || (isUseful(task, whole) && !postponesRepairs(task, whole) && startsWell(task, whole))
+  const isGood =
+    count === 0 ||
+    (isUseful(task, whole) &&
+      !misplacesCopies(task, whole) &&
+      !postponesRepairs(task, whole) &&
+      startsWell(task, whole))
   const isInDoubt = !isGood || onlyBalancesBesideUnmet(task, whole)
   const found = isInDoubt ? standingOf(layout) : undefined
   // Balancing would take back the room that an earlier plan has made for a repair, so such a repair goes on first.
@@ -114,15 +119,43 @@ const draftOf = (
 const uncutDraftOf = (task: Drafted, outcome: SearchOutcome): Draft =>
   draftOf({ ...task, settings: { ...task.settings, maxMoves: Infinity } }, outcome)
 
-/** Lets `moveLess` change the layout. It sees only where the copies end, so its result counts if moves can lead there. */
-export const economize = (task: Drafted, search: Search, outcome: SearchOutcome): void => {
-  const { layout } = task
-  const countImpossible = (placed: Layout): number => {
-    const { moves, order } = uncutDraftOf({ ...task, layout: placed }, outcome).scheduled
+/**
+ * Lets the last passes of a small cluster change the layout, as long as moves can lead there. They may take other
+ * copies off a node that is over its limit than the repair did, so this returns the causes anew.
+ */
+export const economize = (task: Drafted, search: Search, outcome: SearchOutcome, fullestMin: number): Mended => {
+  const { settings } = task
+  const countImpossible = (): number => {
+    const { moves, order } = uncutDraftOf(task, {
+      ...outcome,
+      mended: withLimitRepairs(task, outcome.mended)
+    }).scheduled
     return moves.count - order.length
   }
-  const found = copyOfLayout(layout)
-  if (moveLess(search, task.settings) && countImpossible(layout) > countImpossible(found)) restore(layout, found)
+  const impossible = countImpossible()
+  const isReachable = (): boolean => countImpossible() <= impossible
+  coolFullest(search, settings, fullestMin, isReachable)
+  moveLess(search, settings, isReachable)
+  return withLimitRepairs(task, outcome.mended)
+}
+
+/** Adds the cause `limit` for as many further shards as each node needs to get within its limits. */
+const withLimitRepairs = ({ before, layout }: Drafted, mended: Mended): Mended => {
+  const { dimensions, load, rules } = before
+  const excess = rules.limits?.map((limit, index) => load[index]! - limit)
+  if (excess === undefined) return mended
+  const { amount, count, from, shard } = netMoves(layout)
+  const causes = new Map(mended)
+  const indexes = Array.from({ length: count }, (_, index) => index).filter((index) => from[index]! >= 0)
+  for (const index of indexes.toSorted((a, b) => Number(mended.has(shard[b]!)) - Number(mended.has(shard[a]!)))) {
+    for (let d = 0; d < dimensions; d++) {
+      const at = from[index]! * dimensions + d
+      const relief = amount[index * dimensions + d]!
+      if (excess[at]! > 0 && relief > 0 && !causes.has(shard[index]!)) causes.set(shard[index]!, "limit")
+      excess[at]! -= relief
+    }
+  }
+  return causes
 }
 
 /** Returns why a shard moves off a node. */
@@ -145,9 +178,16 @@ const causesIn =
 /** Whether a copy that moves from this node needs a home: the node is closing, or the copy is new and `from` is -1. */
 const needsHome = ({ closing }: Layout, from: number): boolean => from < 0 || closing[from] !== 0
 
+const givesHome = (before: Layout, { moves, order }: Schedule): boolean =>
+  order.some((index) => needsHome(before, moves.from[index]!))
+
+const onlyBalances = ({ causeOf, scheduled: { moves, order } }: Draft): boolean =>
+  order.every((index) => causeOf(moves.shard[index]!, moves.from[index]!) === "balance")
+
 /** Whether the moves give a copy a home that it needs, take load from above a limit, or improve the balance. */
-const isProgress = (before: Layout, { load, moves, order }: Schedule, imbalance: Imbalance): boolean => {
-  if (order.some((index) => needsHome(before, moves.from[index]!))) return true
+const isProgress = (before: Layout, scheduled: Schedule, imbalance: Imbalance): boolean => {
+  const { load } = scheduled
+  if (givesHome(before, scheduled)) return true
   if (excessOf(before, load) < excessOf(before, before.load) - rounding) return true
   const after = { ...before, load }
   let gain = 0
@@ -160,13 +200,23 @@ const isUseful = ({ before, imbalance, layout }: Task, draft: Draft): boolean =>
   isProgress(before, draft.scheduled, imbalance) || (isWhole(draft) && countMisplaced(layout) < countMisplaced(before))
 
 /**
+ * Whether the plan holds a part of a repair that leaves more to repair. Such a part may improve the balance by chance,
+ * but the next plan would take it back. Moves for balance misplace no copy, so they need no check.
+ */
+const misplacesCopies = ({ before }: Task, draft: Draft): boolean =>
+  !isWhole(draft) &&
+  !onlyBalances(draft) &&
+  !givesHome(before, draft.scheduled) &&
+  countMisplaced(layoutAfter(before, draft)) > countMisplaced(before)
+
+/**
  * Whether the search found homes for copies, but the plan has none of those moves. Its other moves might fill the room
  * that an earlier plan made for them.
  */
-const postponesRepairs = ({ before, unsettled }: Task, { scheduled: { moves, order } }: Draft): boolean =>
+const postponesRepairs = ({ before, unsettled }: Task, { scheduled }: Draft): boolean =>
   unsettled.shards.size === 0 &&
-  moves.from.subarray(0, moves.count).some((from) => needsHome(before, from)) &&
-  !order.some((index) => needsHome(before, moves.from[index]!))
+  scheduled.moves.from.subarray(0, scheduled.moves.count).some((from) => needsHome(before, from)) &&
+  !givesHome(before, scheduled)
 
 /** A caller that makes only the first moves must not get half of an exchange, which its next plan would undo. */
 const startsWell = ({ before, imbalance, snapshot: { movesAtOnce } }: Task, { scheduled }: Draft): boolean => {
@@ -186,9 +236,8 @@ const startsWell = ({ before, imbalance, snapshot: { movesAtOnce } }: Task, { sc
  * scatters the tenant, and the next plan moves shard 4 back. So a part of a plan must leave less to repair.
  */
 const hasRepair = ({ before }: Task, draft: Draft): boolean => {
-  const { moves, order } = draft.scheduled
-  if (order.every((index) => draft.causeOf(moves.shard[index]!, moves.from[index]!) === "balance")) return false
-  if (isWhole(draft) || order.some((index) => needsHome(before, moves.from[index]!))) return true
+  if (onlyBalances(draft)) return false
+  if (isWhole(draft) || givesHome(before, draft.scheduled)) return true
   return amountUnmet(layoutAfter(before, draft)) < amountUnmet(before) - rounding
 }
 
