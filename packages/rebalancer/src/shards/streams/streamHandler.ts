@@ -28,10 +28,14 @@ export const streamHandler =
     const controller = new AbortController()
     const { signal } = controller
     const earlier: Earlier = {}
+    // The signal fires only in its turn.
+    let isClosed = false
     const serve = async (): Promise<void> => {
       // A reader in this process sends `End` before `open` has returned.
       await Promise.resolve()
-      if (signal.aborted) return
+      // Thousands of streams reopen together when their entity or their shard has closed.
+      for (let turn = untilNextTurn(); turn !== undefined; turn = untilNextTurn()) await turn
+      if (isClosed) return
       // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- The types of questions and items are the user's promise.
       const call = { ...subscriptionOf(asked, earlier, end, readsNotes), signal } as StreamCall<Question, Item>
       await sendItems(generate(call)[Symbol.asyncIterator](), { end, run, signal })
@@ -45,6 +49,7 @@ export const streamHandler =
           .finally(() => controller.abort(closed))
     })
     const close = (): void => {
+      isClosed = true
       run.end(ownerLost)
       void abortInTurn(controller)
     }

@@ -5,6 +5,8 @@
  * finalizer saves her balance. A call that built the next entity now would load the balance from before that save. So a
  * key stays in the table until its finalizers have ended, and its calls wait.
  */
+import { setImmediate } from "node:timers"
+
 import { monotonicMillisOf } from "@coterie/membership"
 import { type Alarm, makeAlarm } from "@coterie/membership/internal/alarm"
 import { Cause, type Clock, Context, Effect, Exit, Latch, Metric, Scope } from "effect"
@@ -71,8 +73,8 @@ export interface EntityTableOptions<Handlers> {
 
 const entitiesGauge = Metric.gauge("shards_entities", { description: "Entities that are live in this process" })
 
-/** After so many entities, timers and sockets get their turn. */
-const closesPerTurn = 200
+/** After so many entities or streams, timers and sockets get their turn. */
+const perTurn = 200
 
 /** A build or a closing that takes this long is logged. */
 const hangMillis = 10_000
@@ -168,7 +170,7 @@ export class EntityTable<Handlers> {
     for (const entity of this.#entities.values()) {
       for (const waiter of entity.waiting ?? []) waiter.refuse(notMine)
       this.close(entity)
-      if (++count % closesPerTurn === 0) yield* Effect.yieldNow
+      if (++count % perTurn === 0) yield* Effect.yieldNow
     }
     this.#sweep.clear()
     yield* this.#isEmpty.await
@@ -290,8 +292,17 @@ export class EntityTable<Handlers> {
     entity.watch = undefined
     this.#gauge?.modifyUnsafe(1, this.#options.services)
     this.#options.onBuilt(entity)
-    // If a handler dies at once, the others go on waiting, for the next entity.
-    for (const waiter of entity.waiting ?? []) if (this.#takesCalls(entity)) waiter.start(entity)
+    this.#startWaiting(entity)
+  }
+
+  #startWaiting(entity: Entity<Handlers>): void {
+    let count = 0
+    for (const waiter of entity.waiting ?? []) {
+      // If a handler dies at once, the others go on waiting, for the next entity.
+      if (!this.#takesCalls(entity)) return
+      if (count++ === perTurn) return void setImmediate(() => this.#startWaiting(entity))
+      waiter.start(entity)
+    }
     if (entity.waiting?.size === 0) entity.waiting = undefined
   }
 
@@ -347,7 +358,7 @@ export class EntityTable<Handlers> {
     for (let entity = this.#idle.first; entity !== undefined; entity = this.#idle.first) {
       const dueMillis = entity.idleSinceMillis + this.#options.idleMillis
       if (dueMillis > nowMillis) return this.#sweepAt(Math.max(dueMillis, nowMillis + sweepMillisMin))
-      if (count++ === closesPerTurn) return this.#sweepAt(nowMillis + 1)
+      if (count++ === perTurn) return this.#sweepAt(nowMillis + 1)
       this.close(entity)
     }
     this.#isSweepSet = false
