@@ -10,7 +10,7 @@ import type { Attempt, NoAnswer } from "./Attempt.ts"
 import { CallOrigin, type HandlerOrigin } from "./CallOrigin.ts"
 import { type Account, switchAccount } from "./computeTime.ts"
 import { HeldKey } from "./HeldKey.ts"
-import { handlerSpanOptions, hasTracer } from "./spans.ts"
+import { handlerSpanOptions, hasTracer, type WrappingTracer } from "./spans.ts"
 import { describeThrown } from "./values.ts"
 
 /** One run of a handler. The first of `answer`, `fail` and `end` ends it. */
@@ -186,7 +186,8 @@ const FiberAccount = Context.Reference<Account | undefined>("@coterie/rebalancer
  */
 const charging = <R>(services: Context.Context<R>): Context.Context<R> => {
   const tracer = Context.get(services, Tracer.Tracer)
-  return Context.add(services, Tracer.Tracer, {
+  const wrapping: WrappingTracer = {
+    wrapsDefault: !hasTracer(services),
     span: (options) => tracer.span(options),
     context: (step, fiber) => {
       const previous = switchAccount(fiber.getRef(FiberAccount))
@@ -196,5 +197,6 @@ const charging = <R>(services: Context.Context<R>): Context.Context<R> => {
         switchAccount(previous)
       }
     }
-  })
+  }
+  return Context.add(services, Tracer.Tracer, wrapping)
 }

@@ -12,9 +12,17 @@ export interface NamedCall extends ShardCallOptions {
   readonly spanName?: string | false
 }
 
+/** A tracer of ours around another. */
+export interface WrappingTracer extends Tracer.Tracer {
+  /** Whether it stands in for Effect's own tracer. */
+  readonly wrapsDefault?: boolean
+}
+
 /** Whether the context has a tracer of the user's. Effect's own tracer exports nothing. */
-export const hasTracer = (context: Context.Context<never>): boolean =>
-  Context.getOrUndefined(context, Tracer.Tracer) !== undefined
+export const hasTracer = (context: Context.Context<never>): boolean => {
+  const tracer: WrappingTracer | undefined = Context.getOrUndefined(context, Tracer.Tracer)
+  return tracer !== undefined && tracer.wrapsDefault !== true
+}
 
 /** Whether anything could see a span that began in this context. A span costs about as much as a small call. */
 export const isTraced = (context: Context.Context<never>): boolean =>

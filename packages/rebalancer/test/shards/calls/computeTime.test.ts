@@ -1,10 +1,11 @@
 import { setTimeout as sleep } from "node:timers/promises"
 
 import { assert, it } from "@effect/vitest"
-import { Duration, Effect } from "effect"
+import { Context, Duration, Effect, Tracer } from "effect"
 
 import { ShardLease } from "../../../src/index.ts"
 import { OwnCaller } from "../../../src/shards/calls/OwnCaller.ts"
+import { isTraced } from "../../../src/shards/calls/spans.ts"
 import { makeShardWork } from "../../../src/shards/host/shardWork.ts"
 import { promiseShard } from "../../../src/shards/promises/promiseApi.ts"
 
@@ -50,5 +51,21 @@ it.live.each([
     assert.deepStrictEqual(measured, [[3, "k", millis]])
     assert.isAtLeast(millis, 2 * computeMillis)
     assert.isBelow(millis, awaitMillis)
+  })
+)
+
+const tellsIfTraced = () => ShardLease.use((lease) => lease.answer(() => Effect.map(Effect.context(), isTraced)))
+
+it.live.each([
+  ["without a tracer makes no spans for its own calls", Context.empty(), "false"],
+  ["with a tracer makes them", Context.make(Tracer.Tracer, Context.get(Context.empty(), Tracer.Tracer)), "true"]
+] as const)("a handler that is measured %s", ([, services, expected]) =>
+  Effect.gen(function* () {
+    const work = yield* Effect.provideContext(makeShardWork("rooms", tellsIfTraced, Duration.seconds(1)), services)
+    work.measure(() => {})
+    yield* work.start({ shard: 3, token: 1, leftMillis: () => Infinity })
+    const attempt = { name: "rooms", shard: 3, key: "k", from: "a", question: "null", waitMillis: 60_000 }
+    const reply = yield* Effect.callback((resume) => void work.deliver(attempt, (got) => resume(Effect.succeed(got))))
+    assert.deepStrictEqual(reply, { _tag: "Answered", value: expected })
   })
 )
