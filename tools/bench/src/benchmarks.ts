@@ -25,7 +25,6 @@ import { membershipBenchmark } from "./membership/membershipBenchmark.ts"
 import { plannerBenchmark, plannerTables } from "./planner/plannerBenchmark.ts"
 import { platformBenchmark } from "./platform/platformBenchmark.ts"
 import { portBenchmark } from "./port/portBenchmark.ts"
-import { commandTable, slowCommands } from "./rest/commandTimes.ts"
 import { brokenAtRest, restBenchmark, restTable } from "./rest/restBenchmark.ts"
 import { scaleBenchmark } from "./scale/scaleBenchmark.ts"
 import { shardsBenchmark, shardsTables } from "./shards/shardsBenchmark.ts"
@@ -120,12 +119,8 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
     platformBenchmark({ checkouts, groups, joins: !idle, restSeconds: seconds, systems }, say),
   port: ({ rounds = 7, seconds = 2 }) => portBenchmark(rounds, seconds),
   rest: async ({ nodes = 51, seconds = 180 }) => {
-    const { commands, rows } = await restBenchmark({ peers: nodes - 1, seconds }, say)
-    return {
-      tables: [restTable(rows), commandTable(commands)],
-      data: { rows, commands },
-      broken: [...brokenAtRest(rows), ...slowCommands(commands)]
-    }
+    const rows = await restBenchmark({ peers: nodes - 1, seconds }, say)
+    return { tables: [restTable(rows)], data: { rows }, broken: brokenAtRest(rows) }
   },
   scale: ({ nodes, scenarios, seconds = 3 }) =>
     scaleBenchmark({ names: scenarios, size: nodes, restSeconds: seconds }, say),

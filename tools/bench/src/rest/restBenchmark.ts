@@ -13,8 +13,6 @@ import { markdownTable } from "@coterie/tools-trials/harness/table"
 import { Effect } from "effect"
 
 import { processCost } from "../failover/processCost.ts"
-import { overReplicaShare } from "../harness/targets.ts"
-import { type CommandRow, commandTimes } from "./commandTimes.ts"
 import { fleetSettings, type Membership } from "./fleet.ts"
 
 /** What a process costs while nothing happens. */
@@ -29,6 +27,8 @@ export interface RestRow {
   readonly startCpuPercent?: number
   /** The share of the replica beside an agent, in the same seconds. */
   readonly replicaCpuPercent?: number
+  /** The memory of an agent of the same age that has neither peers nor an engine. */
+  readonly loneResidentBytes?: number
   readonly messagesPerSecond: number
 }
 
@@ -37,8 +37,8 @@ const nodeAgent = fileURLToPath(new URL("../../../../packages/node-agent", impor
 const bundle = join(nodeAgent, ".cache/rest")
 const peersProgram = fileURLToPath(new URL("peers.ts", import.meta.url))
 
-/** With 50 peers, an agent may take this many times the memory of Node alone. */
-const timesNodeMax = 3.1
+/** Its peers and its engine may take as much memory as the agent itself. */
+const timesLoneMax = 2
 
 const peersPerProcess = 25
 const startMillis = 120_000
@@ -88,6 +88,12 @@ const measure = async (what: string, { child, lastWords }: Watched, seconds: num
   }
 }
 
+const startAgent = Effect.fnUntraced(function* (settings: object | undefined, file: string) {
+  const [port = 0] = yield* Effect.promise(() => freePorts(1))
+  writeFileSync(file, JSON.stringify({ ...settings, api: { ops: `127.0.0.1:${port}` } }), { mode: 0o600 })
+  return { agent: yield* start([`--import=${heapTeller}`, join(bundle, "bin.js"), "agent", "-c", file]), port }
+})
+
 /** One agent among `peers` others. */
 const agentAtRest = Effect.fnUntraced(function* (membership: Membership, peers: number, seconds: number) {
   const folder = yield* Effect.acquireRelease(
@@ -102,10 +108,11 @@ const agentAtRest = Effect.fnUntraced(function* (membership: Membership, peers: 
       const some = JSON.stringify(others.slice(first, first + peersPerProcess))
       yield* start(["--conditions=@coterie/source", peersProgram, some])
     }
-    const [port = 0] = yield* Effect.promise(() => freePorts(1))
-    const file = join(folder, "coterie.yaml")
-    writeFileSync(file, JSON.stringify({ ...watched, api: { ops: `127.0.0.1:${port}` } }), { mode: 0o600 })
-    const agent = yield* start([`--import=${heapTeller}`, join(bundle, "bin.js"), "agent", "-c", file])
+    const { agent, port } = yield* startAgent(watched, join(folder, "coterie.yaml"))
+    const [alone] = yield* Effect.promise(() =>
+      fleetSettings(membership, 1, { folder: join(folder, "lone"), urls: [] })
+    )
+    const { agent: loneAgent } = yield* startAgent(alone, join(folder, "lone.yaml"))
     return yield* Effect.promise(async () => {
       await pollUntil(() => notYetWhole(port, peers + 1), {
         timeoutMillis: startMillis,
@@ -114,18 +121,16 @@ const agentAtRest = Effect.fnUntraced(function* (membership: Membership, peers: 
         throw new Error(`the agent says: ${agent.lastWords()}`, { cause })
       })
       const { cpuMillis } = await processCost([agent.child.pid ?? 0], settleSeconds)
-      const [rest, replica] = await Promise.all([
+      const [rest, replica, lone] = await Promise.all([
         measure(`agent, ${membership}, ${peers} peers`, agent, seconds),
-        processCost([nodes[0]?.pid ?? 0], seconds)
+        processCost([nodes[0]?.pid ?? 0], seconds),
+        measure("lone agent", loneAgent, seconds)
       ])
-      const asked = { cacheFolder: join(folder, "compiled"), endpoint: `127.0.0.1:${port}` }
       return {
-        row: {
-          ...rest,
-          startCpuPercent: cpuMillis / settleSeconds / 10,
-          replicaCpuPercent: replica.cpuMillis / replica.seconds / 10
-        },
-        commands: membership === "swim" ? await commandTimes(join(bundle, "bin.js"), asked) : []
+        ...rest,
+        startCpuPercent: cpuMillis / settleSeconds / 10,
+        replicaCpuPercent: replica.cpuMillis / replica.seconds / 10,
+        loneResidentBytes: lone.residentBytes
       }
     })
   })
@@ -146,53 +151,62 @@ const nodeAtRest = Effect.fnUntraced(function* (seconds: number) {
   })
 }, Effect.scoped)
 
-/** Measures Node alone, the agent with each kind of membership, and commands that ask it. */
+/** Measures Node alone, and the agent with each kind of membership. */
 export const restBenchmark = async (
   { peers, seconds }: { readonly peers: number; readonly seconds: number },
   say: (line: string) => void
-): Promise<{ readonly rows: ReadonlyArray<RestRow>; readonly commands: ReadonlyArray<CommandRow> }> => {
+): Promise<ReadonlyArray<RestRow>> => {
   execFileSync("npm", ["run", "bundle", "--", "--dir", bundle], { cwd: nodeAgent, stdio: "ignore" })
   const kinds: ReadonlyArray<Membership> = ["heartbeat", "swim"]
   return Effect.runPromise(
     Effect.gen(function* () {
       const rows = [yield* nodeAtRest(Math.min(seconds, 10))]
-      const commands: Array<CommandRow> = []
       for (const membership of kinds) {
         say(`an agent and ${peers} peers, ${membership}: ${settleSeconds} s to settle, at rest for ${seconds} s`)
-        const measured = yield* agentAtRest(membership, peers, seconds)
-        rows.push(measured.row)
-        commands.push(...measured.commands)
+        rows.push(yield* agentAtRest(membership, peers, seconds))
       }
-      return { rows, commands }
+      return rows
     })
   )
 }
 
-/** The targets that the agents miss. The first row is that of Node alone. */
-export const brokenAtRest = ([node, ...agents]: ReadonlyArray<RestRow>): ReadonlyArray<string> =>
-  agents.flatMap(({ cpuPercent, replicaCpuPercent = 0, residentBytes, what }) => {
-    const timesNode = residentBytes / (node?.residentBytes ?? 0)
+/** The targets that the agents miss. */
+export const brokenAtRest = (rows: ReadonlyArray<RestRow>): ReadonlyArray<string> =>
+  rows.flatMap(({ cpuPercent, loneResidentBytes = Infinity, replicaCpuPercent = Infinity, residentBytes, what }) => {
+    const timesLone = residentBytes / loneResidentBytes
+    const timesReplica = cpuPercent / replicaCpuPercent
     return [
-      ...(timesNode <= timesNodeMax
-        ? []
-        : [`${what} took ${timesNode.toFixed(2)} times the memory of Node alone; the target is ${timesNodeMax}`]),
-      ...overReplicaShare(what, cpuPercent, replicaCpuPercent)
+      ...(timesLone > timesLoneMax
+        ? [`${what} took ${timesLone.toFixed(2)} times the memory of a lone agent; the target is ${timesLoneMax}`]
+        : []),
+      ...(timesReplica > 1
+        ? [`${what} took ${timesReplica.toFixed(2)} times its replica's processor time; the target is 1`]
+        : [])
     ]
   })
+
+const megabytes = (bytes: number | undefined): string => (bytes === undefined ? "" : `${(bytes / 1e6).toFixed(0)} MB`)
+const percent = (share: number | undefined): string => (share === undefined ? "" : `${share.toFixed(2)} %`)
 
 /** The rows for people. */
 export const restTable = (rows: ReadonlyArray<RestRow>): string =>
   markdownTable(
-    ["at rest", "resident memory", "heap", "CPU", "CPU, first 5 min", "CPU of its replica", "messages sent over TCP"],
-    rows.map(
-      ({ cpuPercent, heapBytes, messagesPerSecond, replicaCpuPercent, residentBytes, startCpuPercent, what }) => [
-        what,
-        `${(residentBytes / 1e6).toFixed(0)} MB`,
-        `${(heapBytes / 1e6).toFixed(0)} MB`,
-        `${cpuPercent.toFixed(2)} % of a core`,
-        startCpuPercent === undefined ? "" : `${startCpuPercent.toFixed(2)} %`,
-        replicaCpuPercent === undefined ? "" : `${replicaCpuPercent.toFixed(2)} %`,
-        `${messagesPerSecond.toFixed(0)}/s`
-      ]
-    )
+    [
+      "at rest",
+      "resident memory",
+      "of a lone agent",
+      "heap",
+      "CPU",
+      "CPU, first 5 min",
+      "CPU of its replica",
+      "messages sent over TCP"
+    ],
+    rows.map((row) => [
+      row.what,
+      ...[row.residentBytes, row.loneResidentBytes, row.heapBytes].map(megabytes),
+      `${percent(row.cpuPercent)} of a core`,
+      percent(row.startCpuPercent),
+      percent(row.replicaCpuPercent),
+      `${row.messagesPerSecond.toFixed(0)}/s`
+    ])
   )

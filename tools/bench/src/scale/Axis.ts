@@ -12,6 +12,8 @@ export interface Phase {
   readonly memoryBytes: number
   /** The longest stall of an event loop, where the axis can measure it. */
   readonly stallMillis?: number
+  /** How much the phase had to do, if the size does not determine that. Its growth is then based on this amount. */
+  readonly work?: number
   readonly note?: string
   /** The axis's own targets that were missed. */
   readonly missed?: ReadonlyArray<string>

@@ -23,7 +23,9 @@ export const withGrowth = (
     phases.map((phase) => {
       const smaller = runs[index - 1]
       const before = smaller?.phases.find(({ name }) => name === phase.name)
-      const growth = smaller && before && (phase.cpuMillis / before.cpuMillis) ** (1 / Math.log10(size / smaller.size))
+      if (smaller === undefined || before === undefined) return { ...phase, size, growth: undefined }
+      const times = (phase.work ?? size) / (before.work ?? smaller.size)
+      const growth = (phase.cpuMillis / before.cpuMillis) ** (1 / Math.log10(times))
       return { ...phase, size, growth }
     })
   )

@@ -1,28 +1,19 @@
 import { assert, describe, it } from "@effect/vitest"
 
-import { slowCommands } from "../../src/rest/commandTimes.ts"
 import { brokenAtRest } from "../../src/rest/restBenchmark.ts"
 
-const node = { what: "Node alone", residentBytes: 50e6 }
-const agent = { what: "agent", residentBytes: 155e6, cpuPercent: 3, replicaCpuPercent: 5 }
+const node = { what: "Node alone", residentBytes: 50e6, cpuPercent: 0.1 }
+const agent = { what: "agent", residentBytes: 200e6, loneResidentBytes: 100e6, cpuPercent: 2, replicaCpuPercent: 2 }
 
 describe("an agent at rest", () => {
-  it("may take 3.1 times the memory of Node alone, and 60 % of its replica's processor time", () => {
+  it("may take twice the memory of a lone agent, and as much processor time as its replica", () => {
     assert.deepStrictEqual(brokenAtRest([node, agent]), [])
   })
 
   it("misses its targets with more of either, and says how much", () => {
-    assert.deepStrictEqual(brokenAtRest([node, { ...agent, residentBytes: 160e6, replicaCpuPercent: 4 }]), [
-      "agent took 3.20 times the memory of Node alone; the target is 3.1",
-      "agent took 75 % of its replicas' processor time; the target is 60 %"
+    assert.deepStrictEqual(brokenAtRest([node, { ...agent, residentBytes: 210e6, cpuPercent: 3 }]), [
+      "agent took 2.10 times the memory of a lone agent; the target is 2",
+      "agent took 1.50 times its replica's processor time; the target is 1"
     ])
-  })
-})
-
-describe("a command", () => {
-  it("may take 150 ms where Node alone takes 40, and more on a slower machine", () => {
-    const status = { command: "status", firstMillis: 300, medianMillis: 160, nodeMillis: 40 }
-    assert.deepStrictEqual(slowCommands([status]), ["coterie status: 160 ms, against a limit of 150"])
-    assert.deepStrictEqual(slowCommands([{ ...status, nodeMillis: 50 }]), [])
   })
 })

@@ -2,9 +2,9 @@ import { assert, describe, it } from "vitest"
 
 import { missedTargets, withGrowth } from "../../src/scale/growth.ts"
 
-const run = (size: number, cpuMillis: number, stallMillis = 0) => ({
+const run = (size: number, cpuMillis: number, stallMillis = 0, work?: number) => ({
   size,
-  phases: [{ name: "start", seconds: 1, cpuMillis, memoryBytes: 0, stallMillis }]
+  phases: [{ name: "start", seconds: 1, cpuMillis, memoryBytes: 0, stallMillis, work }]
 })
 
 describe("the benchmark of scale", () => {
@@ -14,6 +14,10 @@ describe("the benchmark of scale", () => {
       rows.map(({ growth }) => growth),
       [undefined, 10, 100]
     )
+  })
+
+  it("gives the growth for ten times the work, if a phase says how much it had", () => {
+    assert.strictEqual(withGrowth([run(10, 5, 0, 1), run(100, 500, 0, 100)])[1]?.growth, 10)
   })
 
   it("fails a quadratic cost and a long stall", () => {

@@ -4,15 +4,12 @@ import { strictEqual } from "node:assert"
 import { startNatsCluster } from "@coterie/tools-engines"
 import { Effect } from "effect"
 
-import { createStreams, metricOf, startAgents, until } from "../../scale/axes/natsFleet.ts"
+import { createStreams, freshMillis, metricOf, startAgents, until } from "../../scale/axes/natsFleet.ts"
 import { type Comparison, type Feature, type Input, type Sample, sizesOf } from "../Comparison.ts"
 import { coterieCommand } from "../coterieCommand.ts"
 import { timeOften, timeOnce, timeProgram } from "../timing.ts"
 
 const streams = 30
-
-/** An agent keeps its readings for a second. After this pause, it must ask its peers and the engine again. */
-const freshMillis = 1100
 
 const startFleet = Effect.fnUntraced(function* (size: number) {
   const cluster = yield* startNatsCluster()

@@ -6,9 +6,12 @@ import { Duration, Effect, Schedule } from "effect"
 import { cpuMillisOf } from "../../failover/processCost.ts"
 import { overReplicaShare } from "../../harness/targets.ts"
 import type { Axis, AxisRun, Phase } from "../Axis.ts"
-import { type Agent, createStreams, metricOf, startAgents, stepDownSeconds, until } from "./natsFleet.ts"
+import { type Agent, createStreams, freshMillis, metricOf, startAgents, stepDownSeconds, until } from "./natsFleet.ts"
 
 const requestsPerSecondMax = 10
+
+/** With fewer streams, an agent's cost at rest is mostly its fixed cost, which `bench -- rest` judges. */
+const judgedStreamsMin = 300
 
 /** The agents run with these defaults. */
 const { evacuationInterval, persistence } = LocalityOptions.make({})
@@ -42,7 +45,7 @@ const metrics = (agents: ReadonlyArray<Agent>, name: string) =>
 const rest = Effect.fnUntraced(function* (
   agents: ReadonlyArray<Agent>,
   { nodes }: NatsCluster,
-  { restSeconds }: AxisRun
+  { restSeconds, size }: AxisRun
 ) {
   const serversCpuMillis = () => nodes.reduce((sum, { pid = 0 }) => sum + cpuMillisOf(pid), 0)
   const serversBefore = serversCpuMillis()
@@ -57,7 +60,9 @@ const rest = Effect.fnUntraced(function* (
     note: `${(100 * share).toFixed(1)} % of a core and ${requests.toFixed(1)} requests/s for each agent`,
     missed: [
       ...(requests > requestsPerSecondMax ? [`the target is ${requestsPerSecondMax} requests/s`] : []),
-      ...overReplicaShare("an agent", phase.cpuMillis, serversCpuMillis() - serversBefore)
+      ...(size < judgedStreamsMin
+        ? []
+        : overReplicaShare("an agent", phase.cpuMillis, serversCpuMillis() - serversBefore))
     ]
   }
 })
@@ -97,6 +102,7 @@ const drain = Effect.fnUntraced(function* (agents: ReadonlyArray<Agent>, first: 
   const phase = yield* costOf("drain", agents)
   return {
     ...phase,
+    work: leaders - left,
     note: `${leaders - left} of ${leaders} leaders; NATS alone moves one in ${directSeconds.toFixed(2)} s`,
     missed: phase.seconds > secondsMax ? [`the target is ${secondsMax.toFixed(0)} s`] : []
   }
@@ -151,6 +157,8 @@ export const nats: Axis = {
     const phases = [phase, yield* rest(agents, cluster, run)]
     yield* Effect.tryPromise(() => first.get("/v1/status"))
     phases.push(yield* costOf("status", agents))
+    // Otherwise the small sizes would reuse the reading of `status`, and the large ones would not.
+    yield* Effect.andThen(Effect.sleep(freshMillis), costOf("pause", agents))
     yield* Effect.tryPromise(() => first.get("/v1/groups"))
     phases.push(yield* costOf("groups", agents), yield* drain(agents, first, directSeconds))
     agents[2]?.kill()

@@ -11,6 +11,9 @@ import { Effect } from "effect"
 import { median } from "../../harness/median.ts"
 import type { Cost } from "../costMeter.ts"
 
+/** An agent keeps its readings for a second. After this pause, it must ask its peers and the engine again. */
+export const freshMillis = 1100
+
 /** Polls until the check returns undefined. */
 export const until = (check: () => Promise<string | undefined>, timeoutMillis = 120_000) =>
   Effect.tryPromise(() => pollUntil(check, { timeoutMillis, intervalMillis: 1000 }))
