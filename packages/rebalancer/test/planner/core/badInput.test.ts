@@ -69,6 +69,10 @@ describe("the planner's settings", () => {
     }
   )
 
+  it("are refused if one is misspelt", () => {
+    assert.throws(() => planShards(snapshot, { maxmoves: 1 }), RangeError, /"maxmoves".*Did you mean maxMoves\?/)
+  })
+
   it.each([
     [5, "setting penaltyOf is 5: it must be a function"],
     [() => undefined, "penaltyOf has returned undefined"],

@@ -32,6 +32,17 @@ describe.each([
   })
 })
 
+it.each([1, 2, 3, 4, 5, 6])("a join hands no lead over if followers cost as much as leaders (seed %i)", (seed) => {
+  const { shards, ...cluster } = joined({ brokers: 6, topics: 4, partitions: 12, copies: 2 }, () => ({}))
+  const loaded = shards.map(({ replicas }, shard) => ({
+    replicas,
+    load: [1 + ((shard * 37) % 50), 1 + ((shard * 11) % 23)]
+  }))
+  const snapshot = makeSnapshot({ ...cluster, dimensions: ["bytes", "cpu"], shards: loaded })
+  const { moves } = planShards(snapshot, { maxMoves: 100, seed })
+  assert.deepStrictEqual([...new Set(moves.map(({ kind }) => kind))], ["replica"])
+})
+
 it("the seed chooses among equally full givers", () => {
   const size = { brokers: 6, topics: 1, partitions: 12, copies: 1 }
   const snapshot = makeSnapshot(joined(size, (_, wanted) => ({ load: [10], wanted })))

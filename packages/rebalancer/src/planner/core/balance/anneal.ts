@@ -83,7 +83,7 @@ export function* anneal(search: Search, range: Range, tries: number): Generator<
 
 /** A working copy in which nodes may have faults. Its limits count as faults too, so that two full nodes can swap. */
 const makeTrial = (found: Layout, { ceilings, floors }: Range) => {
-  const { copies, dimensions, follow, lead, nodes, open, rules } = found
+  const { copies, dimensions, follow, lead, nodes, open, rules, start } = found
   const layout = { ...copyOfLayout(found), rules: { ...rules, limits: undefined } }
   const { guests, home, load, perShare } = layout
   const { costs, meanShare } = costsOf(layout)
@@ -114,6 +114,8 @@ const makeTrial = (found: Layout, { ceilings, floors }: Range) => {
     const leads = row === shard * copies
     const heir = copies === 1 ? -1 : copyOn(layout, row, to)
     if (heir >= 0 && (!leads || rules.resting[shard] === 1)) return Infinity
+    // Two copies that change places would only hand the lead over, which relieves no node unless leading costs more.
+    if (lead === follow && (heir >= 0 || (to !== start[row] && wasOn(layout, shard, to)))) return Infinity
     for (let d = 0, index = shard * dimensions; d < dimensions; d++, index++)
       shifted[d]! += sign * ((leads ? lead : follow)[index]! - (heir >= 0 ? follow[index]! : 0))
     return costOf(row, home[row]!, to) + (heir >= 0 ? costOf(heir, to, home[row]!) : 0)

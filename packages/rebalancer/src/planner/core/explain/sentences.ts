@@ -39,7 +39,7 @@ export const sayMove = (move: PlannedShardMove & Named): string => {
     removed: `${from} is no longer in the cluster`,
     draining: `${from} is draining`,
     pinned: `it is pinned to ${to}`,
-    tenant: `its tenant may not be on ${from}`,
+    tenant: `its tenant may not be on ${from}, or has too many replicas there`,
     domain: "its replicas shared a failure domain",
     limit: `${from} is over its limit`,
     balance: `${from} falls from ${percent(source?.before ?? 0)} to ${percent(source?.after ?? 0)} of its fair share, ${to} rises to ${percent(target.after)}`

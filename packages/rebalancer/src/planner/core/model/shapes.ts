@@ -135,7 +135,8 @@ const findUnknownField = (input: Fields): Fault => {
   return undefined
 }
 
-const findStray = (entry: unknown, known: ReadonlyArray<string>): Fault => {
+/** Names the first field that is not known. The sentence lacks its subject. */
+export const findStray = (entry: unknown, known: ReadonlyArray<string>): Fault => {
   if (!isObject(entry)) return undefined
   for (const name in entry) {
     if (known.includes(name) || entry[name] === undefined) continue
