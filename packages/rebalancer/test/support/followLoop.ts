@@ -267,8 +267,8 @@ const makeWorld = (input, settings, scenario, ends) => {
     demand(!world.isReadBad, () => "a metric is missing")
     return makeSnapshot({ ...cluster, nodes: input.nodes, shards: cluster.shards.map(reported) })
   }).pipe(Effect.tap(Effect.sleep(readMillis)))
-  const holdingPermit = ({ plan }: Planner["Service"]) =>
-    Planner.of({ plan: (snapshot) => world.planning.withPermit(plan(snapshot)) })
+  const holdingPermit = (planner: Planner["Service"]) =>
+    Planner.of({ plan: (snapshot) => world.planning.withPermit(planner.plan(snapshot)) })
   const layer = Layer.provide(Rebalancer.layerPlacement({ ...options, interval: intervalMillis, history: 1 }), [
     Layer.succeed(Placement, { read }),
     Layer.succeed(MigrationDispatcher, {
