@@ -15,7 +15,7 @@ import {
   Unsupported
 } from "@coterie/election"
 import type { Reason } from "@coterie/election/driver"
-import { Effect, Result, Schedule } from "effect"
+import { Duration, Effect, Result, Schedule } from "effect"
 
 import { isUncertain, lostContact, natsFailure, obeysTarget, unfitToLead } from "./core/natsAnswers.ts"
 import { encodeRequest, type NatsGroup, type NatsRequest } from "./core/natsGroups.ts"
@@ -29,19 +29,23 @@ export const transfer = (
   name: string,
   wish: TransferWish | StepDownWish
 ): Effect.Effect<TransferOutcome, Reason> =>
-  Effect.flatMap(groupOf(driver, name), (group) =>
-    transferLeadership(
+  Effect.flatMap(groupOf(driver, name), (group) => {
+    let isSent = false
+    return transferLeadership(
       {
-        read: readSettled(driver, name, wish.target),
+        read: Effect.suspend(() => (isSent ? readSuccessor(driver, name) : readSettled(driver, name, wish.target))),
         refuse: (reading) => refuse(reading, wish.target),
         probe: wish.target === undefined ? probeAny(driver, name) : probeTarget(driver, name, wish.target),
-        send: () => send(driver, group, wish.target),
+        send: () => {
+          isSent = true
+          return send(driver, group, wish.target)
+        },
         verifyWindow: () => driver.options.verifyWindow,
         verifyInterval: driver.options.verifyInterval
       },
       wish
     )
-  )
+  })
 
 /**
  * Under writes, JetStream's `current` flickers, the more so the farther away the leader is. So a target counts as
@@ -56,6 +60,21 @@ const readSettled = (driver: Driver, name: string, target = ""): Effect.Effect<N
     schedule: Schedule.spaced(driver.options.verifyInterval),
     times: 5
   })
+
+/**
+ * Reads the group after its step-down. Nearby servers elect in about 20 ms, and a drain hands its groups over one by
+ * one, so the group is read again well before `verifyInterval` has passed.
+ */
+const readSuccessor = (driver: Driver, name: string): Effect.Effect<NatsReading, Reason> => {
+  const { verifyInterval } = driver.options
+  const read = readGroup(driver, name)
+  // No server responds to a request that arrives just as the election ends.
+  return Effect.repeat(Effect.raceFirst(read, Effect.delay(read, verifyInterval)), {
+    while: ({ status: { electing, leader, self } }) => electing || leader === undefined || leader === self,
+    schedule: Schedule.exponential(Duration.divideUnsafe(verifyInterval, 4)),
+    times: 2
+  })
+}
 
 const decodeRollCall = decoderOf(RollCallReply)
 

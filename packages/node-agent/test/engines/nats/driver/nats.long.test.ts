@@ -1,7 +1,7 @@
 import type { Socket } from "node:net"
 
 import type { ConsensusError } from "@coterie/election"
-import { withoutStalls } from "@coterie/tools-engines"
+import { withoutStalls, withVirtualTime } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { nkeys } from "@nats-io/transport-node"
 import { Duration, Effect, Metric, Redacted } from "effect"
@@ -16,6 +16,11 @@ const stepDownSubject = "$JS.API.STREAM.LEADER.STEPDOWN.S"
 const raftSubject = "$SYS.REQ.SERVER.IDn1.RAFTZ"
 const healthy = clusterOf("n1", { n2: {}, n3: {} })
 const system = { username: "sys", password: Redacted.make("s3cret") }
+const patient = {
+  verifyInterval: Duration.seconds(4),
+  statusTimeout: Duration.seconds(20),
+  verifyWindow: Duration.minutes(1)
+}
 
 /** A server `n1` that leads the stream `S`, two servers that follow, and the driver beside the first one. */
 const beside = Effect.fnUntraced(function* (options: NatsFakeOptions = {}, driverOptions: Partial<Options> = {}) {
@@ -44,6 +49,15 @@ const raftState = (term: number, leader: string) => ({
 /** The step-down succeeds, and this leads afterwards. */
 const moving = (fake: NatsFake, cluster: object) => () => {
   fake.replies.set(infoSubject, { cluster })
+  return { success: true }
+}
+
+/** The step-down succeeds. The next request for the stream gets this reply, and the later ones name `n2`. */
+const electing = (fake: NatsFake, first: FakeReply) => () => {
+  fake.replies.set(infoSubject, () => {
+    fake.replies.set(infoSubject, { cluster: clusterOf("n2", { n1: {}, n3: {} }) })
+    return first
+  })
   return { success: true }
 }
 
@@ -181,6 +195,27 @@ describe.concurrent("what a transfer makes of JetStream's answers", () => {
       fake.replies.set(stepDownSubject, moving(fake, clusterOf(undefined, { n1: {}, n2: {}, n3: {} })))
       assert.deepStrictEqual(yield* groups.transferLeadership("stream/S", "n2"), { _tag: "Unknown" })
     }).pipe(withoutStalls)
+  )
+
+  it.effect("the new leader is seen a quarter of verifyInterval after a reading without a leader", () =>
+    Effect.gen(function* () {
+      const { fake, groups } = yield* beside({}, patient)
+      const leaderless = clusterOf(undefined, { n2: { current: false }, n3: { current: false } })
+      fake.replies.set(stepDownSubject, electing(fake, { cluster: leaderless }))
+      const [took, outcome] = yield* Effect.timed(groups.transferLeadership("stream/S", "n2"))
+      assert.strictEqual(outcome._tag, "Moved")
+      assert.isBelow(Duration.toMillis(took), Duration.toMillis(patient.verifyInterval))
+    }).pipe(withVirtualTime)
+  )
+
+  it.effect("a reading that is lost in the election is repeated without waiting for its timeout", () =>
+    Effect.gen(function* () {
+      const { fake, groups } = yield* beside({}, patient)
+      fake.replies.set(stepDownSubject, electing(fake, silence))
+      const [took, outcome] = yield* Effect.timed(groups.transferLeadership("stream/S", "n2"))
+      assert.strictEqual(outcome._tag, "Moved")
+      assert.isBelow(Duration.toMillis(took), Duration.toMillis(patient.statusTimeout))
+    }).pipe(withVirtualTime)
   )
 
   it.live("no answer is TimedOut, unless leadership is seen to have moved", () =>
