@@ -65,6 +65,9 @@ export function* anneal(search: Search, range: Range, tries: number): Generator<
     if (turn % triesPerRound === 0) {
       search.effort -= 4 * dimensions * triesPerRound
       trial.endRound()
+    }
+    // A pass over all copies must not cost more than the tries since the last one.
+    if (turn % Math.max(triesPerRound, rows.length) === 0) {
       likely = rows.filter((row) => home[row] !== start[row] || faults[home[row]!]! > 0)
       if (likely.length === 0) return
     }
@@ -77,6 +80,7 @@ export function* anneal(search: Search, range: Range, tries: number): Generator<
     if (!trial.tryStep(row, to, back, (1 - turn / tries) * chance * chance * chance)) continue
     if (trial.cost() >= least - rounding) continue
     least = trial.cost()
+    search.effort -= home.length
     yield home.slice()
   }
 }

@@ -21,6 +21,12 @@ const triesToCool = 150
 const triesPerMoved = 20
 const triesMax = 150_000
 
+/** The prices of the faults need some rounds to settle, however small the cluster is. */
+const triesMin = 10_000
+
+/** What it costs to check a placement, for each copy. That takes several passes, and a schedule. */
+const effortPerCopy = 16
+
 /** The annealing sees only where the copies end. This says whether moves can lead to the search's layout. */
 type IsReachable = () => boolean
 
@@ -42,7 +48,7 @@ export const coolFullest = (
     if (fullest <= Math.max(level, 1 + settings.start) || level < fullestMin) return
     const needed = gainNeededIn(layout)
     isCooler = takeFirst(
-      layout,
+      search,
       anneal(
         search,
         rangeOf(layout, settings, () => level),
@@ -63,21 +69,25 @@ export const moveLess = (search: Search, settings: PlannerSettings, isReachable:
   const { home, nodes, start } = layout
   const rows = movableRows(layout)
   const moved = rows.filter((row) => home[row] !== start[row])
-  const tries = Math.min(triesPerMoved * moved.length * rows.length * nodes, triesMax)
+  if (moved.length === 0) return
+  const tries = Math.min(triesMin + triesPerMoved * moved.length * rows.length * nodes, triesMax)
   const level = fullestIn(layout) <= 1 + settings.start ? Math.max(goal, fullestIn(layout)) : goal
   const range = rangeOf(layout, settings, (node) => Math.max(level, fullness(layout, node)))
-  takeFirst(layout, anneal(search, range, tries).toArray().toReversed().values(), isReachable)
+  takeFirst(search, anneal(search, range, tries).toArray().toReversed(), isReachable)
 }
 
 /** Gives the layout the first placement that is good. Without one, it leaves the layout as it was, and returns false. */
-const takeFirst = (layout: Layout, placements: IteratorObject<Layout["home"]>, isGood: () => boolean): boolean => {
+const takeFirst = (search: Search, placements: Iterable<Layout["home"]>, isGood: () => boolean): boolean => {
+  const { layout } = search
   const found = standingOf(layout)
-  return placements.some((home) => {
+  for (const home of placements) {
     for (const [row, node] of home.entries()) if (layout.home[row] !== node) place(layout, row, node)
     if (isGood()) return true
     restore(layout, found)
-    return false
-  })
+    search.effort -= effortPerCopy * home.length
+    if (search.effort <= 0) break
+  }
+  return false
 }
 
 /** What the copies that have moved must gain together to be worth their data. */
