@@ -9,7 +9,7 @@ import { type Comparison, type Feature, type Input, type Sample, sizesOf } from 
 import { coterieCommand } from "../coterieCommand.ts"
 import { timeOften, timeOnce, timeProgram } from "../timing.ts"
 
-const streams = 30
+const streams = 10
 
 const startFleet = Effect.fnUntraced(function* (size: number) {
   const cluster = yield* startNatsCluster()
