@@ -20,6 +20,12 @@ import { rounding } from "./progress.ts"
 const movePrice = 0.15
 const handoverPrice = 0.03
 
+/**
+ * The first placement must save this part of the cost. For less, the search would undo the scattering of ties, and take
+ * most copies from the topic that fits a little better than the others.
+ */
+const savingMin = 0.03
+
 /** What a fault of the size of a mean copy costs at first, and the factors by which that changes after each round. */
 const firstFaultPrice = 2
 const faultPriceGrowth = 1.08
@@ -58,7 +64,7 @@ export function* anneal(search: Search, range: Range, tries: number): Generator<
   const trial = makeTrial(search.layout, range)
   const { faults, home } = trial
   const pick = (from: Int32Array): number => from[randomBelow(search, from.length)]!
-  let least = trial.cost()
+  let least = trial.cost() * (1 - savingMin)
   /** A step that helps mostly concerns a copy that has moved, or whose node has a fault. */
   let likely = rows
   for (let turn = 0; turn < tries && search.effort > 0; turn++) {
@@ -108,7 +114,10 @@ const makeTrial = (found: Layout, { ceilings, floors }: Range) => {
   const faults = Float64Array.from(open, (isOpen, node) => isOpen * faultAt(node, 1))
   const prices = faults.map(() => firstFaultPrice)
   let faulty = faults.filter((fault) => fault > 0).length
-  let cost = 0
+  let cost = home.reduce(
+    (sum, node, row) => (node < 0 || node === start[row] ? sum : sum + costs[row * nodes + node]!),
+    0
+  )
 
   const costOf = (row: number, from: number, to: number): number =>
     costs[row * nodes + to]! - costs[row * nodes + from]!
@@ -137,7 +146,7 @@ const makeTrial = (found: Layout, { ceilings, floors }: Range) => {
   return {
     home,
     faults,
-    /** What the placement costs beyond the first one. Infinity if it has a fault. */
+    /** What the moves to this placement cost. Infinity if it has a fault. */
     cost: (): number => (faulty > 0 ? Infinity : cost),
     /** Takes `row` to the node, and `back` from there unless it is -1, if that makes things at most `tolerance` worse. */
     tryStep: (row: number, to: number, back: number, tolerance: number): boolean => {
