@@ -1,7 +1,7 @@
 /** The two ends of a connection, over streams in memory. */
 import { duplexPair, PassThrough } from "node:stream"
 import { setImmediate as nextTurn } from "node:timers/promises"
-import { serialize } from "node:v8"
+import { deserialize } from "node:v8"
 
 import { Clock, Context, Effect } from "effect"
 import { describe, expect, it, onTestFinished, vi } from "vitest"
@@ -185,9 +185,15 @@ describe("a value with notes", () => {
   const notes = [{}, { at: ["DateTimeUtc"] }]
   const question = encodeValue(new Annotated(value, notes))
 
-  const length = Buffer.alloc(4)
-  length.writeUInt32BE(serialize(notes).length)
-  const of18 = Buffer.concat([serialize(value), serialize(notes), length, Buffer.from("\0coterie:notes:1")])
+  /** V8 may write equal values as different bytes, so the test reads them as 1.8 does. */
+  const readAs18 = (encoded) => {
+    const bytes = Buffer.from(encoded)
+    const mark = "\0coterie:notes:1"
+    expect(bytes.subarray(-mark.length).toString()).toBe(mark)
+    const end = bytes.length - mark.length - 4
+    const start = end - bytes.readUInt32BE(end)
+    return [deserialize(bytes.subarray(0, start)), deserialize(bytes.subarray(start, end))]
+  }
 
   it("travels as JSON both ways between two processes of this release", async () => {
     expect(question).toBeTypeOf("string")
@@ -204,9 +210,9 @@ describe("a value with notes", () => {
     outbound.send({ ...attempt, question, channel: { kind: "stream", open } }, () => {})
     owner.send({ _tag: "Hello", version: 1 })
     const call = await owner.first("Call")
-    expect(call.attempt.question).toEqual(of18)
+    expect(readAs18(call.attempt.question)).toEqual([value, notes])
     owner.send({ _tag: "Opened", id: call.id })
-    expect((await owner.first("Message")).message.value).toEqual(new Uint8Array(of18))
+    expect(readAs18((await owner.first("Message")).message.value)).toEqual([value, notes])
   })
 
   it("reaches a caller of 1.8 in that release's format", async () => {
@@ -216,11 +222,11 @@ describe("a value with notes", () => {
     )
     const caller = bareEnd(near)
     caller.send({ _tag: "Call", id: 0, attempt })
-    expect((await caller.first("Reply")).reply.value).toEqual(of18)
+    expect(readAs18((await caller.first("Reply")).reply.value)).toEqual([value, notes])
   })
 
   it("has the format of 1.8 over a transport without streams, where no release is known", () => {
-    expect(writeRequest({ ...attempt, question }).encoded).toBe(of18.toString("base64"))
-    expect(readResponse(writeResponse({ _tag: "Answered", value: question })).value).toEqual(of18)
+    expect(readAs18(Buffer.from(writeRequest({ ...attempt, question }).encoded, "base64"))).toEqual([value, notes])
+    expect(readAs18(readResponse(writeResponse({ _tag: "Answered", value: question })).value)).toEqual([value, notes])
   })
 })
