@@ -180,20 +180,20 @@ const bareEnd = (duplex) => {
   return { ...end, first: (tag) => vi.waitUntil(() => frames.find(({ _tag }) => _tag === tag), 60_000) }
 }
 
+/** V8 may write equal values as different bytes, so the test reads them as 1.8 does. */
+const readAs18 = (encoded) => {
+  const bytes = Buffer.from(encoded)
+  const mark = "\0coterie:notes:1"
+  expect(bytes.subarray(-mark.length).toString()).toBe(mark)
+  const end = bytes.length - mark.length - 4
+  const start = end - bytes.readUInt32BE(end)
+  return [deserialize(bytes.subarray(0, start)), deserialize(bytes.subarray(start, end))]
+}
+
 describe("a value with notes", () => {
   const value = { at: "1970-01-01T00:00:00.000Z", text: "two\nlines" }
   const notes = [{}, { at: ["DateTimeUtc"] }]
   const question = encodeValue(new Annotated(value, notes))
-
-  /** V8 may write equal values as different bytes, so the test reads them as 1.8 does. */
-  const readAs18 = (encoded) => {
-    const bytes = Buffer.from(encoded)
-    const mark = "\0coterie:notes:1"
-    expect(bytes.subarray(-mark.length).toString()).toBe(mark)
-    const end = bytes.length - mark.length - 4
-    const start = end - bytes.readUInt32BE(end)
-    return [deserialize(bytes.subarray(0, start)), deserialize(bytes.subarray(start, end))]
-  }
 
   it("travels as JSON both ways between two processes of this release", async () => {
     expect(question).toBeTypeOf("string")
