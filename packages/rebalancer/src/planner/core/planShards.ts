@@ -114,7 +114,7 @@ export const planLayout = (prepared: Prepared, settings: PlannerSettings): Expla
   const mayRedraft = !hasCounts && outcome.wasHot
   const mayRearrange = mayRedraft && snapshot.prefersRuns !== true
   const fullestMin = mayRearrange ? Math.max(...bounds.fullest) : Infinity
-  // A repair has no choice of what to copy, unless it has a cause: then another copy might do.
+  // A drain or an addition must copy its own shards. A limit, a tenant or a domain may be fixed with other ones.
   const hasChoice = outcome.wasHot || outcome.mended.size > 0
   const mayEconomize = hasChoice && !hasCounts && snapshot.prefersRuns !== true && isSmall(layout)
   const mended = mayEconomize ? economize(task, search, outcome, fullestMin) : outcome.mended

@@ -21,7 +21,7 @@ const movePrice = 0.15
 const handoverPrice = 0.03
 
 /**
- * The first placement must save this part of the cost. For less, the search would undo the scattering of ties, and take
+ * A result must save this part of what the moves cost. For less, the search would undo the scattering of ties, and take
  * most copies from the topic that fits a little better than the others.
  */
 const savingMin = 0.03
