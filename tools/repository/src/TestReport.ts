@@ -6,8 +6,6 @@ export interface Failure {
   /** The test, the suite whose hook failed, or what happened to the file. */
   readonly test: string
   readonly message: string
-  /** The name and the first line of each error. */
-  readonly errors: ReadonlyArray<string>
 }
 
 export interface Skip {
@@ -34,21 +32,12 @@ export interface TestReport {
 
 const folder = ".cache/test-reports"
 
-/** The name of the report of the files that ran a second time. */
-export const secondRun = "second"
-
 export const writeReport = (name: string, report: TestReport): void => {
   mkdirSync(folder, { recursive: true })
   writeFileSync(join(folder, `${name}.json`), JSON.stringify(report))
 }
 
-export const readReport = (name: string): TestReport | undefined => {
-  const file = join(folder, `${name}.json`)
-  return existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as TestReport) : undefined
-}
-
-/** All reports but that of the second run. */
-export const readFirstReports = (): ReadonlyArray<TestReport> =>
-  (existsSync(folder) ? readdirSync(folder) : [])
-    .map((file) => file.replace(/\.json$/, ""))
-    .flatMap((name) => (name === secondRun ? [] : (readReport(name) ?? [])))
+export const readReports = (): ReadonlyArray<TestReport> =>
+  (existsSync(folder) ? readdirSync(folder) : []).map(
+    (file) => JSON.parse(readFileSync(join(folder, file), "utf8")) as TestReport
+  )

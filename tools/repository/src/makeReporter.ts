@@ -56,8 +56,7 @@ const hasFailedHook = (parent: TestCase["parent"] | TestSuite): boolean =>
 
 const failure = (test: string, errors: ReadonlyArray<SerializedError> = []): Failure => ({
   test,
-  message: errors.map(describeError).join("\n"),
-  errors: errors.map(({ message, name }) => `${name}: ${message}`.replace(/\n[^]*/, ""))
+  message: errors.map(describeError).join("\n")
 })
 
 const describeError = ({ cause, message, stack }: SerializedError): string => {

@@ -1,22 +1,18 @@
 /**
  * Sums up the test runner's reports: the slowest files, each skip with its reason, each failure, the seed, and last `N
- * passed, N failed, N skipped`. What failed first and passed in the second run (see `test-again.ts`) is named too, and
- * counts as passed. An unhandled error counts as a failure; with `COTERIE_REQUIRE_ENGINES=1` so does a skip without a
- * reason. A run without a test fails.
+ * passed, N failed, N skipped`. An unhandled error counts as a failure; with `COTERIE_REQUIRE_ENGINES=1` so does a skip
+ * without a reason. A run without a test fails.
  */
-import { type FileReport, readFirstReports, readReport, secondRun } from "./TestReport.ts"
+import { readReports } from "./TestReport.ts"
 
 const slowestCount = 30
 
-const first = readFirstReports()
-const second = readReport(secondRun)
-const firstFiles = first.flatMap(({ files }) => files)
-const secondOf = ({ file }: FileReport) => second?.files.find((again) => again.file === file)
-const files = firstFiles.map((report) => secondOf(report) ?? report)
+const reports = readReports()
+const files = reports.flatMap((report) => report.files)
 
 const column = (seconds: number): string => seconds.toFixed(0).padStart(9)
 console.log("The slowest files:\n  seconds processor")
-for (const { file, processorSeconds, seconds } of firstFiles
+for (const { file, processorSeconds, seconds } of files
   .toSorted((a, b) => b.seconds - a.seconds)
   .slice(0, slowestCount))
   console.log(`${column(seconds)} ${column(processorSeconds)}  ${file}`)
@@ -34,11 +30,6 @@ const print = (heading: string, message: string) => {
   const ours = message.split("\n").filter((line) => !/^\s+at .*\/node_modules\//.test(line))
   console.log(`\n${heading}\n${ours.slice(0, 20).join("\n")}`)
 }
-for (const report of firstFiles) {
-  if (secondOf(report)?.failures.length !== 0) continue
-  for (const { message, test } of report.failures)
-    print(`PASSED ONLY THE SECOND TIME, a bug to mend: ${report.file} > ${test}`, message)
-}
 
 const failed = [
   ...files.flatMap(({ failures, file }) =>
@@ -48,9 +39,7 @@ const failed = [
     heading: `SKIPPED WITHOUT A REASON: ${file} > ${test}`,
     message: 'Call skip(condition, "the reason") of the test\'s context in place of skipIf.'
   })),
-  ...[...first, ...(second === undefined ? [] : [second])].flatMap(({ unhandled }) =>
-    unhandled.map((message) => ({ heading: "UNHANDLED ERROR", message }))
-  )
+  ...reports.flatMap(({ unhandled }) => unhandled.map((message) => ({ heading: "UNHANDLED ERROR", message })))
 ]
 for (const { heading, message } of failed) print(heading, message)
 // A reader may be shown only the end of the output.
@@ -58,6 +47,6 @@ const failedFiles = files.filter(({ failures }) => failures.length > 0).map(({ f
 if (failedFiles.length > 0) console.log(`\nFiles that failed:\n  ${failedFiles.join("\n  ")}`)
 
 const passed = files.reduce((sum, { passed }) => sum + passed, 0)
-if (first[0] !== undefined) console.log(`\nCOTERIE_SEED=${first[0].seed}`)
+if (reports[0] !== undefined) console.log(`\nCOTERIE_SEED=${reports[0].seed}`)
 console.log(`${passed} passed, ${failed.length} failed, ${allowed.length} skipped`)
 process.exitCode = passed > 0 && failed.length === 0 ? 0 : 1
