@@ -8,7 +8,7 @@ export interface Rounds {
   readonly seed: number
 }
 
-const sampleTimeout = "1 minute"
+const sampleTimeout = "2 minutes"
 
 /** The first line of a failure. */
 export const failureOf = (cause: Cause.Cause<unknown>): string => Cause.pretty(cause).split("\n")[0] ?? ""

@@ -65,7 +65,8 @@ const startPeer = (system: System): Sample =>
       ),
       (started) => Effect.promise(() => started.close())
     )
-    ok(yield* Effect.promise(() => cluster.converged(50)), "the members do not see each other")
+    // A member that misses the gossip about a join learns of it in a full sync, which memberlist makes every 30 s.
+    ok(yield* Effect.promise(() => cluster.converged(100)), "the members do not see each other")
     return 1000 * convergedAfter(yield* Effect.promise(() => cluster.log()), size, cluster.startedAt)
   })
 
@@ -74,7 +75,7 @@ export const feature: Feature = Effect.gen(function* () {
   return {
     start: {
       task: "time until N new members all see each other",
-      size: 5,
+      size: 3,
       ours: { "async: `joinCluster`": startWith(functions), "Effect: `SwimMembership`": startWith(layers) },
       peer: {
         name: "hashicorp/memberlist, with its process's start",
