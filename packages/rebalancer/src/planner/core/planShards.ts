@@ -27,6 +27,7 @@
  */
 import { balance } from "./balance/balance.ts"
 import { evenCounts, isCounted } from "./balance/evenCounts.ts"
+import { isCoarse } from "./balance/moveLess.ts"
 import { imbalanceIn, rounding } from "./balance/progress.ts"
 import { isOutOfBalance } from "./balance/trigger.ts"
 import { describePlan, describeRest } from "./explain/describePlan.ts"
@@ -42,7 +43,6 @@ import { amountUnmet, findOverLimit } from "./model/unmet.ts"
 import { findUnsettled } from "./model/unsettled.ts"
 import { dropSurplus } from "./repair/dropSurplus.ts"
 import { withGatherings } from "./repair/gatherTenants.ts"
-import { isSmall } from "./repair/repack.ts"
 import { mayRepack, rehome, repair, repairTogether } from "./repair/repair.ts"
 import { spreadRepairs } from "./repair/spreadRepairs.ts"
 import { gatherRuns, mendedByRuns } from "./runs/gatherRuns.ts"
@@ -116,7 +116,7 @@ export const planLayout = (prepared: Prepared, settings: PlannerSettings): Expla
   const fullestMin = mayRearrange ? Math.max(...bounds.fullest) : Infinity
   // A drain or an addition must copy its own shards. A limit, a tenant or a domain may be fixed with other ones.
   const hasChoice = outcome.wasHot || outcome.mended.size > 0
-  const mayEconomize = hasChoice && !hasCounts && snapshot.prefersRuns !== true && isSmall(layout)
+  const mayEconomize = hasChoice && !hasCounts && snapshot.prefersRuns !== true && isCoarse(layout)
   const mended = mayEconomize ? economize(task, search, outcome, fullestMin) : outcome.mended
   if (outcome.hasRuns !== true && outcome.sequence === undefined) spreadRepairs(task)
   const decided = draftPlan(

@@ -10,6 +10,7 @@ import { fullestIn, fullness, type Layout, place, restore, standingOf } from "..
 import { wasOn } from "../model/penalty.ts"
 import type { Search } from "../model/search.ts"
 import type { PlannerSettings } from "../model/settings.ts"
+import { isSmall } from "../repair/repack.ts"
 import { anneal, movableRows, type Range } from "./anneal.ts"
 import { gainNeeded } from "./copyCost.ts"
 import { filledLevel } from "./fill.ts"
@@ -26,6 +27,15 @@ const triesMin = 10_000
 
 /** What it costs to check a placement, for each copy. That takes several passes, and a schedule. */
 const effortPerCopy = 16
+
+/**
+ * More copies than this are so fine that the earlier phases waste little, and the annealing would take most of the
+ * time.
+ */
+const copiesMax = 500
+
+/** Whether the passes are worth their time. */
+export const isCoarse = (layout: Layout): boolean => layout.home.length <= copiesMax && isSmall(layout)
 
 /** The annealing sees only where the copies end. This says whether moves can lead to the search's layout. */
 type IsReachable = () => boolean
