@@ -154,11 +154,20 @@ export const conclude = (
   const nextMillis = lookAgainMillis(named, guards, policyLimits(state.limits, reading?.abilities), {
     ...waited,
     groups: state.groups.size,
+    isEvacuating: reading !== undefined && isEvacuating(state, reading),
     isStarting: isStarting(state, nowMillis)
   })
   const recorded = withGroup(state, group, { lacking, decided: { atMillis: nowMillis, rule, sinceMillis } })
   return [dueBy(recorded, group, nextMillis), [{ _tag: "Decide", decision }]]
 }
+
+/** `nearestPeer` does not know of drains. */
+const isEvacuating = ({ limits: { mode, policy }, stance }: PlacementState, reading: Reading): boolean =>
+  stance === "draining" &&
+  mode === "act" &&
+  policy !== "nearestPeer" &&
+  leadsHere(reading) &&
+  reading.status.voters.length > 1
 
 /** Leadership stays, for this reason. */
 export const staying = (reason: StayReason): LocalityAction => ({ _tag: "Stay", reason })

@@ -13,7 +13,7 @@ const noisyPauseMillis = (groups: number): number => Math.max(10_000, 300 * grou
 /**
  * The time of a group's next evaluation: when what it waits for may be over, or Infinity for the next pass. A wanted
  * transfer is evaluated at even intervals over the time for which it must persist. A failing engine is tried again
- * after as long as it has been failing.
+ * after as long as it has been failing. So is a group that a drain has failed to move, whatever held it back.
  */
 export const lookAgainMillis = (
   reason: StayReason | undefined,
@@ -21,6 +21,7 @@ export const lookAgainMillis = (
   limits: GuardLimits,
   {
     groups = 1,
+    isEvacuating = false,
     isStarting = false,
     nowMillis,
     sinceMillis
@@ -28,9 +29,12 @@ export const lookAgainMillis = (
     readonly nowMillis: number
     readonly sinceMillis: number
     readonly isStarting?: boolean
+    /** This node is draining, and still has to hand the group over. */
+    readonly isEvacuating?: boolean
     readonly groups?: number
   }
 ): number => {
+  if (isEvacuating && reason?._tag !== "draining") return nowMillis + Math.max(pauseMillisMin, nowMillis - sinceMillis)
   if (reason === undefined) return Number.POSITIVE_INFINITY
   if (isStarting && reason._tag === "gainTooSmall" && reason.gainMillis > 0) return nowMillis + noisyPauseMillis(groups)
   const pauseMillis =

@@ -7,7 +7,8 @@
  * evaluated again after 30 s and after 60 s, in early passes that cover only the groups that are due. A group is due
  * when:
  *
- * - the wait that its last decision named may be over, or a failing engine should be tried again (`nextEvaluation.ts`);
+ * - the wait that its last decision named may be over, or a failing engine or a drain should be tried again
+ *   (`nextEvaluation.ts`);
  * - all the links that its last decision lacked have been measured (`groupsDue`);
  * - its assigned leader, its pin or the options have changed, or its attempts were cleared (`../inputs.ts`);
  * - another agent reports a transfer (`../reports.ts`).
