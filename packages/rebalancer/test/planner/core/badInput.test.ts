@@ -32,6 +32,7 @@ describe("the planner's input", () => {
     [withNode({ capacity: ["8"] }), 'capacity of a has "8": it must be a finite number'],
     [withNode({ capacity: [Infinity] }), "capacity of a has Infinity"],
     [{ amounts: 5 }, "amounts is 5: it must be a list"],
+    [{ amounts: ["byte"] }, 'amounts has "byte": it must be one of bytes'],
     [{ pins: { 0: "a" } }, 'pins is {"0":"a"}: it must be a list'],
     [{ pending: [{ shard: 0 }] }, "pending[0] has no to"],
     [{ tenants: [{ shards: [0], requires: "ssd" }] }, 'requires of tenant 0 is "ssd"']

@@ -58,9 +58,7 @@ const tenantLists = { shards: "[0, 1]", requires: '["ssd"]', forbids: '["ssd"]' 
 const findSharedFault = (fields: Fields): Fault => {
   const { amounts, dimensions, nodes, pending, pins, resting, tenants } = fields
   if (!isList(dimensions)) return wrong("dimensions", dimensions, 'a list, such as ["bytes"]')
-  // The name of a single dimension has always worked.
-  if (!isList(amounts ?? []) && typeof amounts !== "string")
-    return wrong("amounts", amounts, 'a list, such as ["bytes"]')
+  if (!isList(amounts ?? [])) return wrong("amounts", amounts, 'a list, such as ["bytes"]')
   if (!isList(resting ?? [])) return wrong("resting", resting, "a list of shards, such as [0]")
   return (
     findEntryFault(
@@ -95,11 +93,19 @@ export const findInputFault = (input: unknown): Fault => {
   return (
     findUnknownField(input) ??
     findSharedFault(input) ??
+    findStrayAmount(input["amounts"], input["dimensions"]) ??
     findEntryFault("shards", input["shards"], '{ replicas: ["a"], load: [5] }', (shard, id) =>
       findShardShapeFault(shard, id, width)
     ) ??
     findMissingDimension(input["shards"], width)
   )
+}
+
+/** A misspelt amount would be averaged like a rate, and its node could get more than its limit. */
+const findStrayAmount = (amounts: unknown, dimensions: unknown): Fault => {
+  if (!isList(amounts) || !isList(dimensions)) return undefined
+  const stray = amounts.find((name) => !dimensions.includes(name))
+  return stray === undefined ? undefined : `amounts has ${show(stray)}: it must be one of ${dimensions.join(", ")}`
 }
 
 /** The fields of each list's entries. */
