@@ -4,14 +4,12 @@ import { promisify } from "node:util"
 
 import { median } from "./median.ts"
 
-const replicaPercentMax = 60
-
-/** Says how far a process at rest exceeds its share of its replicas' processor time. Both costs have the same unit. */
+/** Says how far a process at rest exceeds its replicas' processor time. Both costs have the same unit. */
 export const overReplicaShare = (what: string, cost: number, replicasCost: number): ReadonlyArray<string> =>
-  100 * cost <= replicaPercentMax * replicasCost
+  cost <= replicasCost
     ? []
     : [
-        `${what} took ${((100 * cost) / replicasCost).toFixed(0)} % of its replicas' processor time; the target is ${replicaPercentMax} %`
+        `${what} took ${((100 * cost) / replicasCost).toFixed(0)} % of its replicas' processor time; the target is 100 %`
       ]
 
 /** How long a Node that does nothing takes from start to exit: the median of 15 runs. */

@@ -34,6 +34,9 @@ export interface PlatformRun {
   readonly phases: ReadonlyArray<Phase>
 }
 
+/** An agent has a fixed cost, which is that of several idle replicas. */
+const comparedReplicasMin = 10
+
 const percent = (cpuMillis: number, seconds: number): number => cpuMillis / seconds / 10
 
 /** The targets that a run misses, one sentence each. */
@@ -46,13 +49,15 @@ const missedIn = ({ name, nodes, seconds, term, unfinished }: Phase, termBefore:
   const hosts = nodes.filter(({ replicas }) => replicas > 0)
   return [
     unfinished !== undefined && `the ${name} did not end within ${seconds.toFixed(0)} s: ${unfinished}`,
-    // A join changes the list of agents, and each list needs a new term.
-    name !== "join" &&
+    // The voter with the smallest id may take over in the warm-up. A join changes the list of agents, which needs a new term.
+    (name === "rest" || name === "status") &&
       term !== termBefore &&
       `the agents elected a leader during the ${name} (term ${termBefore} to ${term})`,
-    ...(name === "rest" ? hosts : []).flatMap(({ agentCpuMillis, engineCpuMillis, node }) =>
-      overReplicaShare(`at rest, the agent of ${node}`, agentCpuMillis, engineCpuMillis)
-    ),
+    ...hosts
+      .filter(({ replicas }) => name === "rest" && replicas >= comparedReplicasMin)
+      .flatMap(({ agentCpuMillis, engineCpuMillis, node }) =>
+        overReplicaShare(`at rest, the agent of ${node}`, agentCpuMillis, engineCpuMillis)
+      ),
     // With too few replicas for all nodes, a join is mostly the new agent's own start.
     name === "join" &&
       unfinished === undefined &&

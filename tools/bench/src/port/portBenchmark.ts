@@ -121,7 +121,7 @@ const measure = async (
 
 const reportOf = (data: Awaited<ReturnType<typeof measure>>): BenchmarkReport => {
   const { held, loadedMegabytes, rest, rows, stalled } = data
-  const [direct, port] = rows as [(typeof rows)[0], (typeof rows)[0]]
+  const [direct, port, haproxy] = rows as [(typeof rows)[0], (typeof rows)[0], (typeof rows)[0]]
   const shareOf = ({ writesPerSecond }: typeof port) => (100 * writesPerSecond) / direct.writesPerSecond
   const speeds = rows.map((row) => [
     row.path,
@@ -138,7 +138,7 @@ const reportOf = (data: Awaited<ReturnType<typeof measure>>): BenchmarkReport =>
   }).map(([when, megabytes]) => [when, `${megabytes.toFixed(0)} MB`])
   const missed = {
     "a median request takes over 1.4 times as long": port.readMillis > 1.4 * direct.readMillis,
-    "the rate of writes is below 85 %": shareOf(port) < 85,
+    "the rate of writes is below 90 % of HAProxy's": port.writesPerSecond < 0.9 * haproxy.writesPerSecond,
     "it takes over 60 MB at rest": rest.megabytes > 60,
     "it grows while a client does not read": stalled.last > stalled.first + 2
   }

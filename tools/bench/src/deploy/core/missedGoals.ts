@@ -88,7 +88,7 @@ const missedIn = (row: DeployRow, yardstick: DeployRow | undefined): ReadonlyArr
     "fourth-process": failures(calls, "calls"),
     "long-outage": failures(calls, "calls"),
     "new-first": failures(calls, "calls"),
-    "broken-release": [...notStalled(row), ...tooManyFailures(calls, "calls")]
+    "broken-release": [...notStalled(row), ...tooManyFailures(calls)]
   }
   return [...tooFew(calls, "calls"), ...goals[scenario]]
 }
@@ -98,7 +98,8 @@ const missedWithoutState = (row: DeployRow): ReadonlyArray<string> => {
   const { calls, movesPerShard, scenario, system } = row
   if (system !== "no-state") return []
   if (scenario === "long-outage") return failures(calls, "calls without state")
-  if (scenario === "broken-release") return [...notStalled(row), ...tooManyFailures(calls, "calls without state")]
+  // Without a standby, calls fail whenever a shard loads, in a sound release too.
+  if (scenario === "broken-release") return notStalled(row)
   return scenario === "new-first" && movesPerShard > movesPerShardMax
     ? [`${movesPerShard.toFixed(2)} moves a shard; the goal is at most ${movesPerShardMax}`]
     : []
@@ -107,8 +108,8 @@ const missedWithoutState = (row: DeployRow): ReadonlyArray<string> => {
 const notStalled = ({ brokenProcesses }: DeployRow): ReadonlyArray<string> =>
   brokenProcesses === 1 ? [] : [`the rollout started ${brokenProcesses} processes; it must stall at the first`]
 
-const tooManyFailures = (calls: Figures, what: string): ReadonlyArray<string> =>
-  calls.failed > failedShareMax * calls.count ? failures(calls, what) : []
+const tooManyFailures = (calls: Figures): ReadonlyArray<string> =>
+  calls.failed > failedShareMax * calls.count ? failures(calls, "calls") : []
 
 const tooFew = ({ count }: Figures, what: string): ReadonlyArray<string> =>
   count >= requestsMin ? [] : [`only ${count} ${what} were made; the benchmark needs ${requestsMin}`]

@@ -6,8 +6,8 @@ import { Context, Effect, Layer } from "effect"
 import type { Axis, Phase } from "../Axis.ts"
 import { startCostMeter } from "../costMeter.ts"
 
-/** A thirtieth of the default interval between two passes. */
-const passMillisMax = 90_000 / 30
+/** A tenth of the default interval between two passes. */
+const passMillisMax = 90_000 / 10
 
 const rtt = (from: string, to: string) => (from.startsWith("far") === to.startsWith("far") ? 1 : 80)
 

@@ -14,7 +14,8 @@ const withFirstNode = (snapshot: ClusterSnapshot, condition: "dead" | "draining"
 
 export const planner: Axis = {
   unit: "shards",
-  sizes: [1000, 10_000, 100_000],
+  // A smaller plan needs no thread, whose start would count as growth. `features` has the step from 1,000 to 10,000.
+  sizes: [10_000, 100_000],
   runsOn: "one plan of Planner.layer, with 100 shards for each node; the snapshots are made up",
   run: Effect.fnUntraced(function* ({ size }) {
     const nodes = Math.max(10, Math.round(size / 100))

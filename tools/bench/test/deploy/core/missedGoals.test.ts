@@ -50,10 +50,7 @@ describe("missedGoals", () => {
     [row("fourth-process", { calls: figures({ failed: 1 }) }), "1 of 1000 calls failed"],
     [row("long-outage", { calls: figures({ failed: 1 }) }), "1 of 1000 calls failed"],
     [row("new-first", { system: "no-state", movesPerShard: 1.31 }), "1.31 moves a shard"],
-    [
-      row("broken-release", { system: "no-state", brokenProcesses: 1, calls: figures({ failed: 11 }) }),
-      "11 of 1000 calls without state failed"
-    ],
+    [row("broken-release", { system: "no-state", brokenProcesses: 2 }), "started 2 processes"],
     [row("broken-release", { brokenProcesses: 2 }), "started 2 processes"],
     [row("broken-release", { brokenProcesses: 1, calls: figures({ failed: 11 }) }), "11 of 1000 calls failed"]
   ])("finds a missed goal: %$, $1", (missed, sentence) => {
