@@ -34,6 +34,12 @@ const depthMax = 512
 /** Whether a value can go as JSON, which must keep it exactly. */
 export const isJson = (value: unknown): boolean => roomAfter(value, largeSize) >= 0
 
+/** Whether JSON keeps a value that has no members, whatever its size. */
+export const isJsonPrimitive = (value: unknown): boolean =>
+  typeof value === "number"
+    ? Number.isFinite(value) && !Object.is(value, -0)
+    : typeof value === "string" || typeof value === "boolean" || value === null
+
 const notesMark = Buffer.from("\0coterie:notes:1")
 
 /** Encodes a value. Throws when it cannot be copied, or is too large. */
@@ -104,9 +110,8 @@ const copyJson = (value: unknown): unknown => {
 const roomAfter = (value: unknown, room: number, depth = 0): number => {
   const left = room - valueSize
   if (typeof value === "string") return value.length > stringLengthMax ? -1 : left - value.length
-  if (typeof value === "number") return Number.isFinite(value) && !Object.is(value, -0) ? left : -1
-  if (typeof value === "boolean" || value === null) return left
-  return typeof value === "object" && left >= 0 && depth < depthMax ? roomAfterMembers(value, left, depth + 1) : -1
+  if (typeof value !== "object" || value === null) return isJsonPrimitive(value) ? left : -1
+  return left >= 0 && depth < depthMax ? roomAfterMembers(value, left, depth + 1) : -1
 }
 
 const roomAfterMembers = (value: object, room: number, depth: number): number => {

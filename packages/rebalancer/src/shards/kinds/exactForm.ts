@@ -20,7 +20,7 @@ import { serialize } from "node:v8"
 import { Data, Option, Predicate, Record, type SchemaAST } from "effect"
 
 import { Annotated } from "../calls/Annotated.ts"
-import { encodedBytesMax, isJson } from "../calls/values.ts"
+import { encodedBytesMax, isJson, isJsonPrimitive } from "../calls/values.ts"
 import { type Form, Place } from "./Place.ts"
 
 /** Thrown for a value that fits its schema, but cannot travel. */
@@ -51,13 +51,16 @@ export const survivesCopy = (value: unknown, seen?: Set<object>): boolean => {
 }
 
 /**
- * An encoded message as it travels. Its plain form does if it has no JSON form, or if that would exceed the limit of a
- * message: the notes repeat all bytes, maps and sets, which JSON lacks. Throws `CannotTravel`.
+ * An encoded message as it travels, without notes if a copy keeps it. Its plain form travels if it has no JSON form, or
+ * if that would exceed the limit of a message: the notes repeat all bytes, maps and sets, which JSON lacks. Throws
+ * `CannotTravel`.
  */
 export const annotate = (encoded: unknown, ast: SchemaAST.AST, json: () => Option.Option<unknown>): Annotated => {
   const walk: Walk = { path: [], mayDiffer: false }
-  const [plain, instances] = toPlain(encoded, Place.of(ast), walk)
-  if (!walk.mayDiffer && isJson(plain)) return new Annotated(plain, [noChanges, instances] satisfies Notes)
+  const replaced = toPlain(encoded, Place.of(ast), walk)
+  if (replaced === undefined) return new Annotated(encoded)
+  const { instances, plain } = replaced
+  if (!walk.mayDiffer) return new Annotated(plain, [noChanges, instances] satisfies Notes)
   const extraBytes = (repeatedBytes(plain) * 4) / 3
   const fits = extraBytes < smallBytes || serialize(plain).length + extraBytes + smallBytes <= encodedBytesMax
   const value = fits ? Option.getOrElse(json(), () => plain) : plain
@@ -89,43 +92,63 @@ export const restore = ({ notes, value }: Annotated, ast: SchemaAST.AST): unknow
 /** One pass over a message. */
 interface Walk {
   readonly path: Array<string | number>
-  /** Whether the schema may write something else than the plain form, even if that is JSON. */
+  /** Whether the schema may write something else than the plain form. */
   mayDiffer: boolean
 }
 
 const symbolName = "~symbol"
 
-const toPlain = (value: unknown, place: Place, walk: Walk): readonly [unknown, Instances?] => {
+/** A value that contains instances, without them. */
+interface Replaced {
+  readonly plain: unknown
+  readonly instances: Instances
+}
+
+/** Undefined if a copy keeps the value. */
+const toPlain = (value: unknown, place: Place, walk: Walk): Replaced | undefined => {
+  if (place.forms.length === 0 && isJsonPrimitive(value)) return undefined
   const isContainer = hasMembers(value)
   if (!isContainer && !survivesCopy(value)) return instanceToPlain(value, place, walk)
   // `Schema.declare` can give plain data a JSON form of its own.
   walk.mayDiffer ||= place.forms.length > 0 && place.forms.some(({ is }) => is(value))
-  if (!isContainer || (!place.describesMembers && survivesCopy(value))) return [value]
-  let instances: Record<string, Instances> | undefined
-  const plain = mapMembers(value, (member, key) => {
-    walk.path.push(key)
-    const [own, within] = toPlain(member, place.at(key), walk)
-    walk.path.pop()
-    if (within !== undefined) Record.assignProperty((instances ??= {}), key, within)
-    return own
-  })
-  return instances === undefined ? [value] : [plain, instances]
+  if (isContainer && (place.describesMembers || !survivesCopy(value))) return membersToPlain(value, place, walk)
+  walk.mayDiffer ||= !isJson(value)
+  return undefined
 }
 
-const instanceToPlain = (value: unknown, place: Place, walk: Walk): readonly [unknown, Instances?] => {
+const membersToPlain = (value: Members, place: Place, walk: Walk): Replaced | undefined => {
+  let replaced: { readonly plain: Record<string, unknown>; readonly instances: Record<string, Instances> } | undefined
+  for (const key of keysOf(value)) {
+    walk.path.push(key)
+    const member = toPlain(value[key], place.at(key), walk)
+    walk.path.pop()
+    if (member === undefined) continue
+    replaced ??= { plain: shallowCopy(value), instances: {} }
+    replaced.plain[key] = member.plain
+    addNote(replaced.instances, key, member.instances)
+  }
+  return replaced
+}
+
+const instanceToPlain = (value: unknown, place: Place, walk: Walk): Replaced => {
   const symbol = typeof value === "symbol" ? Symbol.keyFor(value) : undefined
   walk.mayDiffer ||= symbol !== undefined
-  if (symbol !== undefined) return [symbol, [symbolName]]
+  if (symbol !== undefined) return { plain: symbol, instances: [symbolName] }
   const form = place.forms.find(({ is }) => is(value))
   // As the `cause` of an error often is. It arrives as `structuredClone` copies it.
-  if (form === undefined && types.isNativeError(value)) return [value]
+  if (form === undefined && types.isNativeError(value)) {
+    walk.mayDiffer = true
+    return { plain: value, instances: {} }
+  }
   if (form === undefined) throw cannotTravel(value, walk, "has no schema that says how to encode it")
   // The members of a union may write one class in different ways.
   walk.mayDiffer ||= place.forms.some((other) => isOtherClass(other, form) && other.is(value))
   const encoded = form.encode(value)
   if (Option.isNone(encoded)) throw cannotTravel(value, walk, "has a schema that refuses to encode it")
-  const [plain, within] = toPlain(encoded.value, Place.of(form.ast), walk)
-  return [plain, within === undefined ? [form.name] : [form.name, within]]
+  const within = toPlain(encoded.value, Place.of(form.ast), walk)
+  return within === undefined
+    ? { plain: encoded.value, instances: [form.name] }
+    : { plain: within.plain, instances: [form.name, within.instances] }
 }
 
 const isOtherClass = (one: Form, other: Form): boolean => one !== other && (one.name !== other.name || one.name === "")
@@ -140,9 +163,7 @@ const cannotTravel = (value: unknown, { path }: Walk, problem: string): CannotTr
 const fromPlain = (plain: unknown, instances: Instances | undefined, place: Place): unknown => {
   if (instances === undefined) return plain
   if (!isLeaf(instances))
-    return mapMembers(plain, (member, key) =>
-      Object.hasOwn(instances, key) ? fromPlain(member, instances[key], place.at(key)) : member
-    )
+    return changeMembers(plain, instances, (member, within, key) => fromPlain(member, within, place.at(key)))
   const [name, within] = instances
   if (name === symbolName) return Symbol.for(String(plain))
   const { forms, parts } = place.named(name)
@@ -157,17 +178,22 @@ const fromPlain = (plain: unknown, instances: Instances | undefined, place: Plac
 const changesBetween = (from: unknown, to: unknown): Changes | undefined => {
   if (Object.is(from, to)) return undefined
   if (!hasMembers(from) || !hasMembers(to) || !haveSameKeys(from, to)) return [to]
-  const changes = Record.filter(
-    Record.map(to, (member, key) => changesBetween(from[key], member)),
-    Predicate.isNotUndefined
-  )
-  return Record.isEmptyRecord(changes) ? undefined : changes
+  let changes: Record<string, Changes> | undefined
+  for (const key of keysOf(to)) {
+    const within = changesBetween(from[key], to[key])
+    if (within !== undefined) addNote((changes ??= {}), key, within)
+  }
+  return changes
+}
+
+const addNote = <Note>(notes: Record<string, Note>, key: string | number, note: Note): void => {
+  if (key === "__proto__") Record.assignProperty(notes, key, note)
+  else notes[key] = note
 }
 
 const applyChanges = (value: unknown, changes: Changes | undefined): unknown => {
   if (changes === undefined) return value
-  if (isLeaf(changes)) return changes[0]
-  return mapMembers(value, (member, key) => (Object.hasOwn(changes, key) ? applyChanges(member, changes[key]) : member))
+  return isLeaf(changes) ? changes[0] : changeMembers(value, changes, applyChanges)
 }
 
 const isLeaf: (tree: unknown) => tree is ReadonlyArray<unknown> = Array.isArray
@@ -185,10 +211,20 @@ const haveSameKeys = (one: Members, other: Members): boolean => {
   return keys.every((key, index) => key === otherKeys[index])
 }
 
-const mapMembers = (value: unknown, change: (member: unknown, key: string | number) => unknown): unknown => {
-  if (Array.isArray(value)) return value.map(change)
+const keysOf = (value: Members): Iterable<string | number> => (Array.isArray(value) ? value.keys() : Object.keys(value))
+
+const shallowCopy = (value: Members): Record<string, unknown> =>
+  Array.isArray(value) ? (value.slice() as {}) : { ...value }
+
+/** A copy in which the members that have a note are changed. */
+const changeMembers = <Note>(
+  value: unknown,
+  notes: Readonly<Record<string, Note | undefined>>,
+  change: (member: unknown, note: Note | undefined, key: string | number) => unknown
+): unknown => {
   if (!hasMembers(value)) return value
-  const copy = { ...value }
-  for (const key of Object.keys(copy)) copy[key] = change(copy[key], key)
+  const copy = shallowCopy(value)
+  for (const key of keysOf(Array.isArray(value) ? value : notes))
+    if (Object.hasOwn(notes, key) && Object.hasOwn(value, key)) copy[key] = change(value[key], notes[key], key)
   return copy
 }

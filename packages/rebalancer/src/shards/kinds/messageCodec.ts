@@ -5,12 +5,12 @@
  * schema. But an `Option` or a `Duration` is an instance of a class in that form too, and would not survive the copy.
  * `exactForm.ts` says how a value that contains one travels.
  */
-import { Predicate, Result, Schema, SchemaAST, SchemaIssue } from "effect"
+import { Exit, Predicate, Result, Schema, SchemaAST, SchemaIssue } from "effect"
 
 import { Annotated } from "../calls/Annotated.ts"
 import { describeThrown, isJson } from "../calls/values.ts"
 import { fieldInEmptyPart, hasEmptyPart } from "./emptySchemas.ts"
-import { annotate, CannotTravel, restore, survivesCopy } from "./exactForm.ts"
+import { annotate, CannotTravel, restore } from "./exactForm.ts"
 
 /** The type of a message that no schema checks. */
 export interface Unchecked<A> {
@@ -50,7 +50,7 @@ export const messageCodec = (
   return {
     encode: (value) => {
       const encoded = encode(value)
-      if (isJson(encoded) || survivesCopy(encoded)) return new Annotated(encoded)
+      if (isJson(encoded)) return new Annotated(encoded)
       return annotate(encoded, encodedAst, () => Result.getSuccess(encodeJson(value)))
     },
     decode: (given) => {
@@ -86,6 +86,19 @@ export const requestCodec = (
       if (path !== undefined) throw new CannotTravel({ message: `Expected no excess property at ${path}` })
       return codec.decode(sent)
     }
+  }
+}
+
+/** Encodes or decodes now. `Effect.try` would add a step to the fiber, which costs as much as a small message. */
+export const convert = <A, E>(
+  direction: (value: unknown) => A,
+  value: unknown,
+  explain: (thrown: unknown) => E
+): Exit.Exit<A, E> => {
+  try {
+    return Exit.succeed(direction(value))
+  } catch (thrown) {
+    return Exit.fail(explain(thrown))
   }
 }
 

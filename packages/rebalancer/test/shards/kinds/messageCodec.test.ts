@@ -141,11 +141,22 @@ describe("a message of a kind", () => {
     })
   )
 
+  let encodings = 0
+  const Counted = Schema.String.pipe(
+    Schema.decode(SchemaTransformation.transform({ decode: String, encode: (text) => (encodings++, text) }))
+  )
+
+  it("is encoded only once if it has a long string beside an instance", () => {
+    encodings = 0
+    const codec = messageCodec(Schema.Struct({ at: Schema.DateTimeUtc, text: Counted }))
+    const message = { at, text: "x".repeat(100_000) }
+    const sent = encodeValue(codec.encode(message))
+    assert.strictEqual(encodings, 1)
+    assert.deepStrictEqual(contentsOf(codec.decode(decodeAnnotated(sent))), contentsOf(message))
+  })
+
   it("is encoded only once if its instances are all that JSON lacks", () => {
-    let encodings = 0
-    const Counted = Schema.String.pipe(
-      Schema.decode(SchemaTransformation.transform({ decode: String, encode: (text) => (encodings++, text) }))
-    )
+    encodings = 0
     const Row = Schema.Struct({ name: Counted, at: Schema.NullOr(Schema.DateTimeUtc), age: Schema.Option(Schema.Int) })
     const rows = Array.from({ length: 1000 }, (_, age) => ({
       name: "ann",
