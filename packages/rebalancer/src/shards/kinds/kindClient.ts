@@ -6,7 +6,7 @@ import { ShardCallFailed } from "../model/ShardCallFailed.ts"
 import type { ShardStreamOptions } from "../model/ShardQuestion.ts"
 import { type ShardRead, ShardReadFailed, type ShardReadOptions } from "../model/ShardRead.ts"
 import type { ShardCallOptions, ShardsService } from "../model/ShardsService.ts"
-import { invalidReply, invalidRequest } from "./messageCodec.ts"
+import { convert, invalidReply, invalidRequest } from "./messageCodec.ts"
 import type { Codecs, ExchangeCodecs, Messages } from "./Messages.ts"
 
 /** The ways to reach the shards of a kind. `R` is what they need. */
@@ -44,14 +44,7 @@ export const kindClient = (shards: ShardsService, codecs: Codecs): ShardKindServ
     ...shards,
     call: (key, request, options) => callWith(shards, codecs, { key, request, options }),
     subscribe: (key, request, options) => subscribeWith(shards, stream, { key, request, options }),
-    read: Effect.fnUntraced(function* (key, request, options) {
-      const failAs = (explain: typeof invalidRequest | typeof invalidReply) => (thrown: unknown) =>
-        new ShardReadFailed({ ...about(shards, key), ...explain(thrown) })
-      const sent = yield* Effect.try({ try: () => codecs.readRequest.encode(request), catch: failAs(invalidRequest) })
-      const read = yield* shards.read(key, sent, options)
-      const answer = yield* Effect.try({ try: () => codecs.readReply.decode(read.answer), catch: failAs(invalidReply) })
-      return { ...read, answer }
-    })
+    read: (key, request, options) => readWith(shards, codecs, { key, request, options })
   }
 }
 
@@ -66,20 +59,37 @@ export const callWith = (
   codecs: ExchangeCodecs,
   { key, options, request }: Exchange<ShardCallOptions>
 ) =>
-  Effect.flatMap(encodeRequest(shards, codecs, key, request), (sent) =>
-    // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- The service says JSON, but carries any value.
-    Effect.matchEffect(shards.call(key, sent as Schema.Json, options), {
-      onFailure: (failure) => Effect.fail(codecs.error.decode(failure)),
-      onSuccess: (reply) => decodeReply(shards, codecs, key, reply)
-    })
+  Effect.suspend(() =>
+    Effect.flatMapEager(encodeRequest(shards, codecs, key, request), (sent) =>
+      // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- The service says JSON, but carries any value.
+      Effect.matchEffect(shards.call(key, sent as Schema.Json, options), {
+        onFailure: (failure) => Effect.fail(codecs.error.decode(failure)),
+        onSuccess: (reply) => decodeReply(shards, codecs, key, reply)
+      })
+    )
   )
+
+const readWith = (shards: ShardsService, codecs: Codecs, { key, options, request }: Exchange<ShardReadOptions>) => {
+  const failAs = (explain: typeof invalidRequest | typeof invalidReply) => (thrown: unknown) =>
+    new ShardReadFailed({ ...about(shards, key), ...explain(thrown) })
+  return Effect.suspend(() =>
+    Effect.flatMapEager(convert(codecs.readRequest.encode, request, failAs(invalidRequest)), (sent) =>
+      Effect.flatMap(shards.read(key, sent, options), (read) =>
+        Effect.mapEager(convert(codecs.readReply.decode, read.answer, failAs(invalidReply)), (answer) => ({
+          ...read,
+          answer
+        }))
+      )
+    )
+  )
+}
 
 export const subscribeWith = (
   shards: ShardsService,
   codecs: ExchangeCodecs,
   { key, options, request }: Exchange<ShardStreamOptions<Effect.Effect<void>>>
 ) =>
-  encodeRequest(shards, codecs, key, request).pipe(
+  Effect.suspend(() => encodeRequest(shards, codecs, key, request)).pipe(
     Effect.map((sent) => Stream.mapError(shards.subscribe(key, sent, options), codecs.error.decode)),
     Stream.unwrap,
     Stream.mapEffect((item) => decodeReply(shards, codecs, key, item))
@@ -88,13 +98,15 @@ export const subscribeWith = (
 const about = ({ count, name }: ShardsService, key: string) => ({ name, ...locateKey(key, count) })
 
 const encodeRequest = (shards: ShardsService, codecs: ExchangeCodecs, key: string, request: unknown) =>
-  Effect.try({
-    try: (): unknown => codecs.request.encode(request),
-    catch: (thrown) => new ShardCallFailed({ ...about(shards, key), reason: "noOwner", ...invalidRequest(thrown) })
-  })
+  convert<unknown, ShardCallFailed>(
+    codecs.request.encode,
+    request,
+    (thrown) => new ShardCallFailed({ ...about(shards, key), reason: "noOwner", ...invalidRequest(thrown) })
+  )
 
 const decodeReply = (shards: ShardsService, codecs: ExchangeCodecs, key: string, reply: unknown) =>
-  Effect.try({
-    try: () => codecs.reply.decode(reply),
-    catch: (thrown) => new ShardCallFailed({ ...about(shards, key), reason: "noAnswer", ...invalidReply(thrown) })
-  })
+  convert(
+    codecs.reply.decode,
+    reply,
+    (thrown) => new ShardCallFailed({ ...about(shards, key), reason: "noAnswer", ...invalidReply(thrown) })
+  )

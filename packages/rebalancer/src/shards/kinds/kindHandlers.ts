@@ -1,5 +1,5 @@
 /** The owner's side of a kind of shards: it decodes requests, and encodes replies and errors. */
-import { Effect, Result, type Scope, Stream } from "effect"
+import { Effect, type Scope, Stream } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
 
 import { Annotated, kindVendor } from "../calls/Annotated.ts"
@@ -11,7 +11,7 @@ import type { ShardReadFailed } from "../model/ShardRead.ts"
 import type { ShardState, StateQuestion } from "../model/ShardState.ts"
 import { overrideState } from "../standbys/overrideState.ts"
 import { type ReadRefusal, ReadRefused } from "../standbys/readMessages.ts"
-import { describeMismatch, invalidReply, invalidRequest, type MessageCodec } from "./messageCodec.ts"
+import { convert, describeMismatch, invalidReply, invalidRequest, type MessageCodec } from "./messageCodec.ts"
 import type { Codecs, ExchangeCodecs, Messages } from "./Messages.ts"
 
 /** A handler may also pass on the failure of its own call or read. Its caller then gets the outcome `failed`. */
@@ -95,8 +95,13 @@ export const kindState = <State, R>(state: ShardState<State, R>, { readReply, re
         }
       })
 
-const orRefuse = (convert: () => unknown, explain: (thrown: unknown) => ReadRefusal): unknown =>
-  Result.getOrThrowWith(Result.try(convert), (thrown) => new ReadRefused({ refusal: explain(thrown) }))
+const orRefuse = (run: () => unknown, explain: (thrown: unknown) => ReadRefusal): unknown => {
+  try {
+    return run()
+  } catch (thrown) {
+    throw new ReadRefused({ refusal: explain(thrown) })
+  }
+}
 
 export const standardSchema = (decode: MessageCodec["decode"]): StandardSchemaV1 => {
   const validate = (sent: unknown): StandardSchemaV1.Result<unknown> => {
@@ -110,7 +115,4 @@ export const standardSchema = (decode: MessageCodec["decode"]): StandardSchemaV1
 }
 
 const encodeAnswer = (codec: MessageCodec, value: unknown) =>
-  Effect.try({
-    try: () => codec.encode(value),
-    catch: (thrown) => new UnsendableAnswer({ detail: describeMismatch(thrown) })
-  })
+  convert(codec.encode, value, (thrown) => new UnsendableAnswer({ detail: describeMismatch(thrown) }))

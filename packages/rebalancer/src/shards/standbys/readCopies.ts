@@ -129,14 +129,15 @@ export const makeReader = Effect.fnUntraced(function* (given: ReadRoute) {
 /** The `read` of a reader. */
 export const effectRead =
   (reader: Reader): NonNullable<ShardsService["read"]> =>
-  (key, question, options) =>
-    Effect.contextWith((context: Context.Context<never>) => {
-      const read = Effect.suspend(() => {
-        const result = reader.readNow(key, question, options)
-        return result === undefined ? reader.read(key, question, options) : Effect.fromResult(result)
-      })
-      return isTraced(context) ? Effect.withSpan(read, "Shards.read", clientSpan) : read
-    })
+  (key, question, options) => {
+    const read = () => {
+      const result = reader.readNow(key, question, options)
+      return result === undefined ? reader.read(key, question, options) : Effect.fromResult(result)
+    }
+    return Effect.contextWith((context: Context.Context<never>) =>
+      isTraced(context) ? Effect.withSpan(Effect.suspend(read), "Shards.read", clientSpan) : read()
+    )
+  }
 
 const clientSpan = { kind: "client", captureStackTrace: false } as const
 
