@@ -71,7 +71,9 @@ export interface EntityTableOptions<Handlers> {
   readonly refuseQueued: (key: string, reply: NoAnswer) => void
 }
 
-const entitiesGauge = Metric.gauge("shards_entities", { description: "Entities that are live in this process" })
+/** With its attributes built in: `Metric.withAttributes` makes a context at each update. */
+const entitiesGauge = (space: string) =>
+  Metric.gauge("shards_entities", { description: "Entities that are live in this process", attributes: { space } })
 
 /** After so many entities or streams, timers and sockets get their turn. */
 const perTurn = 200
@@ -262,7 +264,7 @@ export class EntityTable<Handlers> {
     this.#population.count++
     this.#handOverMillis = run.handOverMillis
     this.#isEmpty.closeUnsafe()
-    this.#gauge ??= Metric.withAttributes(entitiesGauge, { space: held.name })
+    this.#gauge ??= entitiesGauge(held.name)
     const building = Effect.map(
       Scope.provide(
         Effect.suspend(() => build(key)),

@@ -45,14 +45,19 @@ export const alarmMethod: Method = {
 }
 
 /** The reply to that call: the entity's next deadline, or why it has to be asked again. */
-type Rung = number | "unchanged" | "closed"
+type Rung = number | "never" | "unchanged" | "closed"
+
+/** JSON lacks `Infinity`, and V8's format is several times as slow. */
+const rungOf = (deadlineMillis: number): Rung => (deadlineMillis === Infinity ? "never" : deadlineMillis)
 
 /** Throws for anything that is no time. */
-const millisOf = (time: unknown, what: string): number => {
+const millisOf = (time: unknown, what: () => string): number => {
   if (typeof time === "number" && !Number.isNaN(time)) return time
   const parsed = Predicate.isDate(time) || DateTime.isDateTime(time) ? DateTime.make(time) : Option.none()
   if (Option.isSome(parsed)) return DateTime.toEpochMillis(parsed.value)
-  throw new TypeError(`${what} must be a Date, a DateTime or a number of ms since 1970, but is ${describeThrown(time)}`)
+  throw new TypeError(
+    `${what()} must be a Date, a DateTime or a number of ms since 1970, but is ${describeThrown(time)}`
+  )
 }
 
 type WithDeadline = Pick<Entity<object>, "deadlineMillis" | "handlers" | "key">
@@ -61,7 +66,7 @@ const alarmOf = ({ handlers }: WithDeadline) =>
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- The entity's build has checked it.
   handlers as EntityAlarm<never>
 
-const deadlineOf = (entity: WithDeadline): number => millisOf(alarmOf(entity).alarmAt() ?? Infinity, "alarmAt()")
+const deadlineOf = (entity: WithDeadline): number => millisOf(alarmOf(entity).alarmAt() ?? Infinity, () => "alarmAt()")
 
 /** The handler of the call. */
 export const ringIfDue = Effect.fnUntraced(function* <Handlers extends object>(
@@ -73,9 +78,9 @@ export const ringIfDue = Effect.fnUntraced(function* <Handlers extends object>(
   if (before <= (yield* Clock.currentTimeMillis)) {
     yield* alarmOf(entity).alarm()
     const after = deadlineOf(entity)
-    return after === before ? "unchanged" : after
+    return after === before ? "unchanged" : rungOf(after)
   }
-  if (isLoaded !== true) return before
+  if (isLoaded !== true) return rungOf(before)
   // The database may have a write that the entity has missed, such as one that failed and was committed all the same.
   table.close(entity)
   return "closed"
@@ -114,6 +119,7 @@ export const serveAlarms = Effect.fnUntraced(function* (load: AlarmOptions["alar
       if (reply._tag === "Threw") return fail(decodeThrown(reply.value))
       const rung = decodeValue(reply.value)
       if (typeof rung === "number") done(rung)
+      else if (rung === "never") done(Infinity)
       else if (rung === "closed") wake(key, false, done)
       else fail("alarm() has not changed alarmAt()")
     }
@@ -131,7 +137,11 @@ export const serveAlarms = Effect.fnUntraced(function* (load: AlarmOptions["alar
     const { at, key } = row ?? {}
     if (typeof key !== "string") throw new TypeError(`each key must be a string, but one is ${describeThrown(key)}`)
     if (shardOfKey(key, shards) === shard && at !== undefined && at !== null)
-      wakeUps.noLaterThan(key, millisOf(at, `the deadline of ${showKey(key)}`), true)
+      wakeUps.noLaterThan(
+        key,
+        millisOf(at, () => `the deadline of ${showKey(key)}`),
+        true
+      )
   }
   const loadOnce = Effect.gen(function* () {
     const until = DateTime.toDate(DateTime.add(yield* DateTime.now, { milliseconds: horizonMillis }))
