@@ -7,8 +7,14 @@ import type { EngineDiagnosis } from "./core/diagnose.ts"
 import type { Rearrange } from "./core/sharedFacts.ts"
 import type { EngineProblem } from "./EngineSession.ts"
 
+/** A reading, and where it comes from. */
+export interface SourcedReading extends NamedReading {
+  /** This agent has inspected every member itself, so nothing in a thorough reading is older than the request for it. */
+  readonly isFirstHand?: boolean | undefined
+}
+
 /** The reading and the diagnosis of one engine. */
-export interface EngineReport {
+export interface EngineReport extends SourcedReading {
   /** Its `name` in `backends`, or else its kind. Empty for groups that only other agents have. */
   readonly name: string
   /** Begins its sentences where they could be taken for another engine's. */
@@ -61,7 +67,7 @@ export class EngineHealth extends Context.Service<
      */
     readonly thorough: Effect.Effect<ReadonlyArray<NamedReading>>
     /** As `fresh` or `thorough`, for a question that concerns only some groups. */
-    about(scope: ReadingScope): Effect.Effect<ReadonlyArray<NamedReading>>
+    about(scope: ReadingScope): Effect.Effect<ReadonlyArray<SourcedReading>>
     /**
      * The last reports. At rest they may be minutes old. On a platform, this and `recheck` cover only the groups on
      * this node.

@@ -231,3 +231,20 @@ it.effect.each([true, false])("ok-to-stop answers %s just after a member's state
     assert.strictEqual((yield* Fiber.join(asking)).isOk, isUp)
   })
 )
+
+it.effect.each([
+  { when: "at once if its agent reaches every member", reaches: () => names, isAtOnce: true },
+  { when: "only after the kept observations have expired otherwise", reaches: (own: string) => [own], isAtOnce: false }
+])("ok-to-stop answers $when", ({ isAtOnce, reaches }) =>
+  Effect.gen(function* () {
+    const { agents } = yield* startAgents((member) => reading(reaches(member)))
+    const asking = yield* okToStopReport({ nodes: ["m2"], hosts: [], zones: [] }).pipe(
+      Effect.provideContext(agents[0]),
+      Effect.forkChild({ startImmediately: true })
+    )
+    yield* pass(1)
+    assert.strictEqual(asking.pollUnsafe() !== undefined, isAtOnce)
+    yield* pass(2)
+    assert.isTrue((yield* Fiber.join(asking)).isOk)
+  })
+)

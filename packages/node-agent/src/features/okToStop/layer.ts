@@ -5,7 +5,7 @@ import { jsonAnswer } from "../../api/jsonAnswer.ts"
 import { NotThere } from "../../api/problems.ts"
 import { serve } from "../../api/Routes.ts"
 import type { Selection } from "../../engines/core/answerStop.ts"
-import { EngineHealth } from "../../engines/EngineHealth.ts"
+import { EngineHealth, type SourcedReading } from "../../engines/EngineHealth.ts"
 import { Overrides } from "../drain/Overrides.ts"
 import { Turns } from "../drain/Turns.ts"
 import { answerFor } from "./answerFor.ts"
@@ -32,10 +32,21 @@ const keptTime = Duration.seconds(2)
 
 /**
  * A script may ask just after it has stopped another node, or brought one back. So only a reading that began after the
- * question counts. The first one refuses a wrong name at once.
+ * question counts. The first one refuses a wrong name at once. What other agents add may be older, so a reading that
+ * needs them waits until that has expired.
  */
-export const okToStopReport = (selection: Selection) =>
-  Effect.andThen(answer(selection, "fresh"), Effect.delay(answer(selection, "thorough"), keptTime))
+export const okToStopReport = Effect.fnUntraced(function* (selection: Selection) {
+  const first = yield* read(selection, "fresh")
+  yield* answer(selection, first)
+  const atOnce = areFirstHand(first) ? yield* read(selection, "thorough") : first
+  return yield* answer(
+    selection,
+    areFirstHand(atOnce) ? atOnce : yield* Effect.delay(read(selection, "thorough"), keptTime)
+  )
+})
+
+const areFirstHand = (engines: ReadonlyArray<SourcedReading>): boolean =>
+  engines.every(({ isFirstHand }) => isFirstHand === true)
 
 /**
  * Only the agents' leader knows the turns, and a restart's command may stop it. But a turn drains its node, and every
@@ -50,11 +61,13 @@ const restarting: Effect.Effect<Pick<Selection, "inTurn" | "mayBeInTurn">> = Eff
   return inTurn === undefined ? { mayBeInTurn: (yield* overrides.value.current).drained } : { inTurn }
 })
 
-const answer = Effect.fnUntraced(function* (selection: Selection, reading: "fresh" | "thorough") {
-  const { hosts, nodes, zones } = selection
+const read = ({ hosts, nodes, zones }: Selection, reading: "fresh" | "thorough") => {
   const isOfNodes = nodes.length > 0 && hosts.length + zones.length === 0
   const scope = { nodes: isOfNodes ? nodes : undefined, isThorough: reading === "thorough" }
-  const engines = yield* (yield* EngineHealth).about(scope)
+  return EngineHealth.use((health) => health.about(scope))
+}
+
+const answer = Effect.fnUntraced(function* (selection: Selection, engines: ReadonlyArray<SourcedReading>) {
   if (engines.length === 0) return yield* new NotThere({ detail: "no agent manages an engine; set backend.kind" })
   const found = yield* answerFor(engines, { ...selection, ...(yield* restarting) })
   if ("mistake" in found) return yield* new SelectionInvalid({ detail: found.mistake })

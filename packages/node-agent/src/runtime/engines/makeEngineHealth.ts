@@ -14,7 +14,8 @@ import type {
   EngineReader,
   EngineReport,
   GroupsSource,
-  ReadingScope
+  ReadingScope,
+  SourcedReading
 } from "../../engines/EngineHealth.ts"
 import { gather, livingAgents } from "../../peers/gather.ts"
 import { Status } from "../status/Status.ts"
@@ -70,7 +71,15 @@ export const makeEngineHealth = Effect.gen(function* () {
       own.length > 0 ? [] : all.filter(({ metadata }) => (metadata[serverLabel] ?? noServer) !== noServer)
     const borrowed = yield* borrow([...lendersFor(own, seen), ...withServer.map(({ id }) => id)], peers)
     const chosen = chooseReadings({ self, own, borrowed, seen })
-    return yield* Effect.forEach(chosen, (one) => complete(one, peers, direct), { concurrency: "unbounded" })
+    const isFirstHand = ({ name, reading }: NamedReading) =>
+      readers.get(name)?.readThoroughly !== undefined &&
+      own.some((engine) => engine.reading === reading) &&
+      unreachedMembers(reading).length === 0
+    return yield* Effect.forEach(
+      chosen,
+      (one) => Effect.map(complete(one, peers, direct), (whole) => ({ ...whole, isFirstHand: isFirstHand(one) })),
+      { concurrency: "unbounded" }
+    )
   })
   const check = Effect.fnUntraced(function* (view: keyof GroupsSource, maxAgeMillis: number) {
     const atMillis = yield* monotonicMillis
@@ -82,7 +91,7 @@ export const makeEngineHealth = Effect.gen(function* () {
   })
   const { get: fresh } = yield* makeSteadyCache(check("fresh", 1000), 0)
   const atRest = check("known", restingAgeMillis)
-  const about = (scope: ReadingScope): Effect.Effect<ReadonlyArray<NamedReading>> =>
+  const about = (scope: ReadingScope): Effect.Effect<ReadonlyArray<SourcedReading>> =>
     platform()?.about(scope) ?? (scope.isThorough === true ? read("fresh", 0, true) : fresh)
   const health = {
     fresh: Effect.suspend(() => platform()?.fresh ?? fresh),
@@ -212,13 +221,13 @@ const makeJudge = (
   const ages = Effect.map(monotonicMillis, (nowMillis): Ages =>
     Array.from(sinceMillis, ([key, millis]) => [key, nowMillis - millis])
   )
-  const judge = Effect.fnUntraced(function* (readings: ReadonlyArray<NamedReading>, told: Ages = []) {
+  const judge = Effect.fnUntraced(function* (readings: ReadonlyArray<SourcedReading>, told: Ages = []) {
     const retired = yield* status.retiredMembers
     const mutedCodes = yield* status.mutedCodes
     const nowMillis = yield* monotonicMillis
     const longest = new Map(told.toSorted(([, one], [, other]) => one - other))
     const since = (key: string) => Math.min(sinceMillis.get(key) ?? nowMillis, nowMillis - (longest.get(key) ?? 0))
-    const reports = readings.map(({ label, name, reading }): EngineReport => {
+    const reports = readings.map(({ isFirstHand, label, name, reading }): EngineReport => {
       const diagnosis = diagnose(reading, {
         ageOf: (finding) => nowMillis - since(keyOf(name, finding)),
         muted: mutedCodes,
@@ -227,7 +236,7 @@ const makeJudge = (
         ifGone: ifGone(engines.find((engine) => engine.name === name)),
         isHosted: engines.some((engine) => engine.name === name && engine.isHosted())
       })
-      return { name, label, reading, diagnosis }
+      return { name, label, reading, diagnosis, isFirstHand }
     })
     // A finding that is muted, or explained by another, grows older too.
     const keys = reports.flatMap(({ diagnosis: { findings, muted }, name, reading }) =>
