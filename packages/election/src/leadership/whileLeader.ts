@@ -7,7 +7,7 @@
  * the next leader does not start beside this one's clean-up.
  */
 import type { NodeId } from "@coterie/membership"
-import { Duration, Effect, Option, type Scope, Stream, SubscriptionRef } from "effect"
+import { Duration, Effect, Latch, Option, type Scope, Stream } from "effect"
 
 import type { Leadership } from "../Election.ts"
 import type { ListedVoters } from "./ChangingVoters.ts"
@@ -62,52 +62,48 @@ export const makeLeaderWork = Effect.fnUntraced(function* (
 ) {
   const { remaining = unlimited } = options
   const leaseOf = makeLeaseOf(self, options)
-  const running = yield* SubscriptionRef.make(0)
-  const releasing = yield* SubscriptionRef.make(false)
-
-  /** The leadership that work may rely on: none while it is being released. */
-  const granted = Stream.zipLatestWith(changes, SubscriptionRef.changes(releasing), (leadership, releasing) =>
-    releasing ? { ...leadership, leader: undefined } : leadership
-  )
+  let running = 0
+  const idle = yield* Latch.make(true)
+  const count = (change: number) => Effect.suspend(() => ((running += change) === 0 ? idle.open : idle.close))
+  // Exactly one of the two is open. Work may rely on no leadership that is being released.
+  const releasing = yield* Latch.make(false)
+  const settled = yield* Latch.make(true)
 
   /**
    * Waits for leadership. If a leadership has expired without an announcement, it pauses and checks again, so that work
    * does not restart in a loop.
    */
   const won: Effect.Effect<number> = Effect.gen(function* () {
-    const { term } = yield* first(granted, ({ leader }) => leader === self)
+    const { term } = yield* first(changes, ({ leader }) => leader === self)
+    if (releasing.isOpen()) return yield* Effect.andThen(settled.await, won)
     return Duration.isPositive(yield* remaining(term)) ? term : yield* Effect.delay(won, retryDelay)
   })
 
   const whileLeader = Effect.fn("Election.whileLeader")(function* <A, E, R>(effect: Effect.Effect<A, E, R>) {
     const term = yield* won
     const lease = yield* leaseOf(term)
-    const lost = Effect.flatMap(
+    const lostTo = (leader?: NodeId) => Effect.fail(new LeadershipLost({ node: self, term, leader }))
+    const replaced = Effect.flatMap(
       // A later term of our own also ends this one: another node may have led in between.
-      first(granted, (now) => now.leader !== self || now.term !== term),
-      ({ leader }) => Effect.fail(new LeadershipLost({ node: self, term, leader }))
+      first(changes, (now) => now.leader !== self || now.term !== term),
+      ({ leader }) => lostTo(leader)
     )
-    // A release that began after leadership was won would not wait for this work, so the work must not start.
-    const unlessReleasing = Effect.flatMap(SubscriptionRef.get(releasing), (isReleasing) =>
-      isReleasing ? Effect.fail(new LeadershipLost({ node: self, term, leader: undefined })) : Effect.void
-    )
+    const released = Effect.flatMap(releasing.await, () => lostTo(undefined))
     const work = Effect.acquireUseRelease(
-      SubscriptionRef.update(running, (count) => count + 1),
-      () => Effect.andThen(unlessReleasing, Effect.scoped(Effect.provideService(effect, LeaderLease, lease))),
-      () => SubscriptionRef.update(running, (count) => count - 1)
+      count(1),
+      // A release that began after leadership was won would not wait for this work, so the work must not start.
+      (): Effect.Effect<A, E | LeadershipLost, Exclude<Exclude<R, LeaderLease>, Scope.Scope>> =>
+        releasing.isOpen() ? lostTo(undefined) : Effect.scoped(Effect.provideService(effect, LeaderLease, lease)),
+      () => count(-1)
     )
-    return yield* Effect.raceFirst(Effect.raceFirst(lost, untilDeadline(lease)), work)
+    return yield* Effect.raceFirst(Effect.raceAllFirst([released, replaced, untilDeadline(lease)]), work)
   })
 
   const afterWork = <A, E, R>(release: Effect.Effect<A, E, R>) =>
     Effect.acquireUseRelease(
-      SubscriptionRef.set(releasing, true),
-      () =>
-        Effect.andThen(
-          first(SubscriptionRef.changes(running), (count) => count === 0),
-          release
-        ),
-      () => SubscriptionRef.set(releasing, false)
+      Effect.andThen(settled.close, releasing.open),
+      () => Effect.andThen(idle.await, release),
+      () => Effect.andThen(releasing.close, settled.open)
     )
 
   return { whileLeader, afterWork } satisfies LeaderWork
