@@ -6,7 +6,10 @@ import { Schema } from "effect"
 
 import { ListedMember, NodeState, PeerCounters, PeerPort, surveyFields } from "../raft/RaftSurvey.ts"
 
-const { Boolean: Flag, Number: Figure, optional, String: Text } = Schema
+const Flag = Schema.Boolean
+const Figure = Schema.Number
+const optional = Schema.optional
+const Text = Schema.String
 
 const EtcdStatus = Schema.Struct({
   id: Text,

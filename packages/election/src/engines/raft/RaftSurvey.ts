@@ -7,7 +7,10 @@ import { Schema } from "effect"
 import { MemberSilence } from "../../EngineReading.ts"
 import { Validity } from "./Validity.ts"
 
-const { Boolean: Flag, Finite: Count, optional, String: Text } = Schema
+const Flag = Schema.Boolean
+const Count = Schema.Finite
+const optional = Schema.optional
+const Text = Schema.String
 
 /** An entry of a node's list of members. */
 export const ListedMember = Schema.Struct({

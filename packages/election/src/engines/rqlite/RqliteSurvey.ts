@@ -3,7 +3,10 @@ import { Schema } from "effect"
 
 import { NodeState, surveyFields } from "../raft/RaftSurvey.ts"
 
-const { Boolean: Flag, Number: Figure, optional, String: Text } = Schema
+const Flag = Schema.Boolean
+const Figure = Schema.Number
+const optional = Schema.optional
+const Text = Schema.String
 
 const Database = Schema.Struct({
   sizeBytes: optional(Figure),

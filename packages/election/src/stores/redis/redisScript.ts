@@ -91,7 +91,8 @@ export interface ScriptReply extends RedisReading {
   readonly notes: Notes
 }
 
-const { Int, String: Text } = Schema
+const Int = Schema.Int
+const Text = Schema.String
 const NotesText = Schema.fromJsonString(Schema.Record(Text, Schema.Struct({ version: Int, text: Text })))
 const decode = Schema.decodeUnknownEffect(
   Schema.Tuple([Int, Int, Int, Text, Text, Text, Int, Int, Int, Int, Schema.Union([Schema.Literal(""), NotesText])])
