@@ -10,12 +10,16 @@ import { cpuMicros } from "../../harness/cpuMicros.ts"
 import type { Feature, Input, Sample } from "../Comparison.ts"
 import { meanOf, sampleMillis } from "../timing.ts"
 
-/** V8 needs about this long to compile the path of a call. */
-const warmUpMillis = 1000
+/**
+ * V8 has compiled the path of a call after about 10,000 calls. A fixed time would leave the slower systems colder, and
+ * charge their samples for the compiler's threads.
+ */
+const warmUpCalls = 20_000
 
 const start = Effect.fnUntraced(function* (system: SystemName, method: MethodName) {
   const { caller, owner } = yield* startPair(system, method)
-  yield* caller({ _tag: "Steady", concurrency, millis: warmUpMillis })
+  for (let made = 0; made < warmUpCalls;)
+    made += (yield* caller<Steady>({ _tag: "Steady", concurrency, millis: sampleMillis })).calls
   const steady = (concurrency: number, input: Input) =>
     caller<Steady>({ _tag: "Steady", concurrency, millis: sampleMillis, ...input })
   const ownerCpuMicros = Effect.map(owner<Strain>({ _tag: "Strain" }), (strain) => strain.cpuMicros)
