@@ -49,7 +49,7 @@ export const LocalityOptions = Schema.Struct({
   probesPerRound: count(3, 20),
   /** The pause between two probes of one voter. Default 50 ms. */
   probeSpacing: duration("50 millis"),
-  /** How many groups are read and measured at a time, 1 to 256. Default 16. */
+  /** How many groups are read and measured at a time, and the most that a drain moves at a time, 1 to 256. Default 16. */
   groupConcurrency: count(16, 256),
   /** How many voters are probed at a time, 1 to 64. Default 8. */
   probeConcurrency: count(8, 64),

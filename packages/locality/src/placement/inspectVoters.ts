@@ -2,7 +2,7 @@
 import { abilitiesFor, type ConsensusGroups, type EngineReading } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
 import { logSeldom } from "@coterie/membership/internal/logSeldom"
-import { Duration, Effect } from "effect"
+import { Duration, Effect, Semaphore } from "effect"
 
 import type { LocalityOptions } from "../LocalityOptions.ts"
 import { callEngine, type EngineError } from "./callEngine.ts"
@@ -56,6 +56,9 @@ export const makeInspectVoters = (
     )
   })
 
+  // The concurrent transfers of a drain take turns, so that they share one inspection, or learn that it hangs.
+  const turn = Semaphore.makeUnsafe(1)
+
   return (group, isEvacuation) => {
     const goOnIfAllowed = Effect.catch((error: EngineError) =>
       // A node that stops without a handover causes an election, which any replica may win.
@@ -68,7 +71,7 @@ export const makeInspectVoters = (
     )
     return Effect.all({
       earlier: goOnIfAllowed(callEngine("inspect", transferTimeout, () => dataReading?.(group) ?? Effect.undefined)),
-      fresh: goOnIfAllowed(inspectInTime(group, isEvacuation))
+      fresh: goOnIfAllowed(turn.withPermit(inspectInTime(group, isEvacuation)))
     })
   }
 }

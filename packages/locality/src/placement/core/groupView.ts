@@ -73,7 +73,8 @@ const unfitVoters = (
   group: string,
   nowMillis: number
 ): UnfitVoters | undefined => {
-  if (pass?.handOver?.group === group) return pass.handOver.unfit
+  const handOver = pass?.handOvers.get(group)
+  if (handOver !== undefined) return handOver.unfit
   const passedOver = stance === "draining" ? undefined : groups.get(group)?.passedOver
   return passedOver !== undefined && nowMillis < passedOver.untilMillis ? passedOver.voters : undefined
 }

@@ -2,9 +2,9 @@
  * The state machine that places leaders. It takes an event, and returns the next state and the effects.
  *
  * An agent makes passes. In a pass it reads its engine's groups and measures round trips, the policy judges each group
- * (`schedule/evaluations.ts`), and the transfers that follow are carried out one at a time (`transfer/transfers.ts`).
- * Between passes the agent measures what it does not know well yet (`schedule/measuring.ts`), and evaluates groups
- * again that are waiting for something (`schedule/passSchedule.ts`). Only the agent beside a group's leader moves it.
+ * (`schedule/evaluations.ts`), and the transfers that follow are carried out (`transfer/transfers.ts`). Between passes
+ * the agent measures what it does not know well yet (`schedule/measuring.ts`), and evaluates groups again that are
+ * waiting for something (`schedule/passSchedule.ts`). Only the agent beside a group's leader moves it.
  *
  * Where to find a rule:
  *

@@ -89,7 +89,7 @@ export interface Wish {
   readonly verdict: Extract<QuorumVerdict, { readonly _tag: "Transfer" }>
 }
 
-/** Looks at some groups or all, and then the transfers that follow from them, one at a time. */
+/** Looks at some groups or all, and then the transfers that follow from them. */
 export interface Pass {
   readonly startedMillis: number
   /** Neither due nor asked for: something may have come that a group waits for. */
@@ -109,8 +109,8 @@ export interface Pass {
    */
   readonly wishes: List<Wish>
   readonly isRanked?: boolean
-  /** The wish that is being carried out; `calledMillis` once the engine was asked to. */
-  readonly handOver: (Wish & { readonly calledMillis: number | undefined }) | undefined
+  /** The wishes that are being carried out, by group; `calledMillis` once the engine was asked to. */
+  readonly handOvers: ReadonlyMap<string, Wish & { readonly calledMillis?: number }>
   /** In [0, 1), drawn once. */
   readonly random: number
 }

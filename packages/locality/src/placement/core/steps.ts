@@ -6,7 +6,7 @@ import { judge, lookFailed, read, startLook } from "./schedule/evaluations.ts"
 import { engineMeasured, probed, probeUrgentLinks } from "./schedule/measuring.ts"
 import { begin, end, recordGroups, recordListFailure } from "./schedule/passSchedule.ts"
 import { close, reachabilityKey } from "./schedule/pendingRequests.ts"
-import { carryOutNext, confirmed, notConfirmed, transferred } from "./transfer/transfers.ts"
+import { carryOutNext, confirmed, mayBeginNext, notConfirmed, transferred } from "./transfer/transfers.ts"
 
 /** Takes in one event. Call `advancePass` afterwards, until it returns undefined. */
 export const applyEvent = (state: PlacementState, event: PlacementEvent): PlacementStep =>
@@ -52,11 +52,12 @@ const wake = (before: PlacementState, event: Happened<"Woke">): PlacementStep =>
 /** The next thing that a pass can do without a further answer; undefined when there is none. */
 export const advancePass = (state: PlacementState, nowMillis: number): PlacementStep | undefined => {
   const { pass } = state
-  if (pass === undefined || pass.isListing || pass.handOver !== undefined) return undefined
+  if (pass === undefined || pass.isListing) return undefined
   for (const [group, { awaiting }] of pass.looks) if (awaiting.size === 0) return judge(state, group, nowMillis)
   if (pass.waiting !== undefined && pass.looks.size < state.limits.groupsAtOnce) return startLook(state, pass)
   if (pass.looks.size > 0) return undefined
-  return pass.wishes === undefined ? end(state, pass, nowMillis) : carryOutNext(state, pass, nowMillis)
+  if (pass.wishes === undefined) return pass.handOvers.size === 0 ? end(state, pass, nowMillis) : undefined
+  return mayBeginNext(state, pass) ? carryOutNext(state, pass, nowMillis) : undefined
 }
 
 type Happened<Tag extends PlacementEvent["_tag"]> = Extract<PlacementEvent, { readonly _tag: Tag }>

@@ -64,7 +64,7 @@ export const begin = (
     looks: new Map(),
     asked: new Map(),
     wishes: undefined,
-    handOver: undefined,
+    handOvers: new Map(),
     random
   }
   const beat =
@@ -134,7 +134,7 @@ export const recordListFailure = (
 /** Forgets a pass whose responses will never arrive. The groups that it had begun to evaluate are due again. */
 export const abandon = (state: PlacementState, nowMillis: number): PlacementState => {
   const { pass } = state
-  const begun = [...(pass?.looks.keys() ?? []), ...(pass?.handOver === undefined ? [] : [pass.handOver.group])]
+  const begun = [...(pass?.looks.keys() ?? []), ...(pass?.handOvers.keys() ?? [])]
   for (let wishes = pass?.wishes; wishes !== undefined; wishes = wishes.rest) begun.push(wishes.first.group)
   const dropped: PlacementState = { ...state, pass: undefined, open: new Set() }
   return begun.reduce((next, group) => dueBy(next, group, nowMillis), dropped)

@@ -1,5 +1,6 @@
 /**
- * Carries out transfers one at a time: evacuations first, then the largest gain.
+ * Carries out transfers: evacuations first, then the largest gain. They run one at a time, except in a drain of many
+ * groups.
  *
  * The order of steps matters. The group is read again, the target's process must answer, the target must be fit to
  * lead, and the policy must still want the transfer. Then the attempt is recorded and published, and only then is the
@@ -31,6 +32,15 @@ import { type GuardState, recordAttempt, recordEnd } from "./transferGuards.ts"
 
 type Happened<Tag extends PlacementEvent["_tag"]> = Extract<PlacementEvent, { readonly _tag: Tag }>
 
+/** A transfer mostly waits for its election, so a drain runs one for every so many groups at the same time. */
+const groupsPerEvacuation = 100
+
+/** Whether the next wanted transfer may begin beside those that are in progress. */
+export const mayBeginNext = ({ groups, limits, stance }: PlacementState, { handOvers, wishes }: Pass): boolean =>
+  stance === "draining" && wishes?.first.verdict.evacuation === true
+    ? handOvers.size < Math.min(limits.groupsAtOnce, Math.max(1, groups.size / groupsPerEvacuation))
+    : handOvers.size === 0
+
 /** Takes the most urgent wanted transfer, and either has it confirmed or records why it must wait. */
 export const carryOutNext = (state: PlacementState, pass: Pass, nowMillis: number): PlacementStep => {
   const ranked = pass.isRanked === true ? pass.wishes : rank(pass.wishes)
@@ -39,11 +49,24 @@ export const carryOutNext = (state: PlacementState, pass: Pass, nowMillis: numbe
   const taken = { ...state, pass: { ...pass, wishes, isRanked: true } }
   const verdict = judgeAgain(state, pass, wish, nowMillis)
   if (verdict._tag === "Stay") return conclude(taken, wish, verdict, nowMillis)
-  return confirm(taken, taken.pass, { ...wish, verdict })
+  return confirm(taken, { ...wish, verdict })
 }
 
-const confirm = (state: PlacementState, pass: Pass, wish: Wish): PlacementStep => [
-  { ...state, pass: { ...pass, handOver: { ...wish, calledMillis: undefined } } },
+/** Records how far the group's transfer has come; undefined once it has ended. */
+const withHandOver = (
+  state: PlacementState,
+  group: string,
+  handOver: ReturnType<Pass["handOvers"]["get"]>
+): PlacementState => {
+  if (state.pass === undefined) return state
+  const handOvers = new Map(state.pass.handOvers)
+  if (handOver === undefined) handOvers.delete(group)
+  else handOvers.set(group, handOver)
+  return { ...state, pass: { ...state.pass, handOvers } }
+}
+
+const confirm = (state: PlacementState, wish: Wish): PlacementStep => [
+  withHandOver(state, wish.group, wish),
   [{ _tag: "Confirm", group: wish.group, target: wish.verdict.target, isEvacuation: wish.verdict.evacuation }]
 ]
 
@@ -101,22 +124,20 @@ export const confirmed = (before: PlacementState, event: Happened<"Confirmed">):
   const informed = isNews(before, heard) ? hear(before, heard, nowMillis) : before
   const state = { ...informed, drainingReplicas: draining }
   const { pass } = state
-  const wish = pass?.handOver
-  if (pass === undefined || wish?.group !== group || wish.calledMillis !== undefined) return [state, nothing]
+  const wish = pass?.handOvers.get(group)
+  if (pass === undefined || wish === undefined || wish.calledMillis !== undefined) return [state, nothing]
   const { target } = wish.verdict
   const changed = whyNoLonger(wish.reading.status, status)
-  if (changed !== undefined) return giveUp(state, pass, changed, nowMillis)
+  if (changed !== undefined) return giveUp(state, wish, changed, nowMillis)
   if (silence !== undefined) {
     const reason = { _tag: "voterUnreachable", voters: [{ id: target, detail: silence }] } as const
-    return giveUp(state, pass, reason, nowMillis)
+    return giveUp(state, wish, reason, nowMillis)
   }
   const { reachability = wish.reachability ?? new Map() } = event
   // A voter stays ruled out for this transfer, so that each is tried only once.
   const unfit = new Map([...(wish.unfit ?? []), ...(event.unfit ?? [])])
   const renewed = { ...wish, reading: { ...wish.reading, status }, reachability, unfit }
-  const inspected = withGroup({ ...state, pass: { ...pass, handOver: renewed } }, group, {
-    passedOver: undefined
-  })
+  const inspected = withGroup(withHandOver(state, group, renewed), group, { passedOver: undefined })
   return callIfWanted(inspected, pass, renewed, nowMillis)
 }
 
@@ -125,14 +146,14 @@ const callIfWanted = (state: PlacementState, pass: Pass, wish: Wish, nowMillis: 
   const fault = whySuccessorIsUnfit(wish)
   const isRedirected = verdict._tag === "Transfer" && verdict.target !== wish.verdict.target
   if (fault !== undefined) {
-    if (isRedirected && wish.unfit?.has(verdict.target) !== true) return confirm(state, pass, { ...wish, verdict })
-    const [concluded, effects] = giveUp(state, pass, { _tag: "noTarget", detail: fault.detail }, nowMillis)
+    if (isRedirected && wish.unfit?.has(verdict.target) !== true) return confirm(state, { ...wish, verdict })
+    const [concluded, effects] = giveUp(state, wish, { _tag: "noTarget", detail: fault.detail }, nowMillis)
     return [withGroup(concluded, wish.group, passOver(state, wish, verdict, nowMillis)), effects]
   }
-  if (verdict._tag === "Stay") return giveUp(state, pass, verdict.reason, nowMillis)
+  if (verdict._tag === "Stay") return giveUp(state, wish, verdict.reason, nowMillis)
   // The policy now prefers another target, which has not been probed. A later evaluation decides again.
-  if (isRedirected) return giveUp(state, pass, { _tag: "settling" }, nowMillis)
-  return call(state, pass, { ...wish, verdict }, nowMillis)
+  if (isRedirected) return giveUp(state, wish, { _tag: "settling" }, nowMillis)
+  return call(state, { ...wish, verdict }, nowMillis)
 }
 
 /** How long a voter is left out, beyond the time that another target needs to persist. */
@@ -168,15 +189,15 @@ const passOver = (
   return whySuccessorIsUnfit(wish)?.obstacle === "excluded" ? { passedOver } : {}
 }
 
-const call = (state: PlacementState, pass: Pass, wish: Wish, nowMillis: number): PlacementStep => {
+const call = (state: PlacementState, wish: Wish, nowMillis: number): PlacementStep => {
   const { group, reading, verdict } = wish
   const { evacuation, gainMillis, target, untargeted = false } = verdict
   const { self: from, term } = reading.status
   const attempt = { group, from, to: target, term, voluntary: !evacuation, atMillis: nowMillis }
+  const called = withHandOver(state, group, { ...wish, calledMillis: nowMillis })
   const noted: PlacementState = {
-    ...withGuards(state, group, (guards) => recordAttempt(guards, attempt, nowMillis)),
-    ownAttempts: addAttempt(state.ownAttempts, attempt),
-    pass: { ...pass, handOver: { ...wish, calledMillis: nowMillis } }
+    ...withGuards(called, group, (guards) => recordAttempt(guards, attempt, nowMillis)),
+    ownAttempts: addAttempt(state.ownAttempts, attempt)
   }
   return andThen(publish(noted), (told) => [
     told,
@@ -189,14 +210,12 @@ export const notConfirmed = (
   state: PlacementState,
   { group, nowMillis, reason }: Happened<"NotConfirmed">
 ): PlacementStep => {
-  const { pass } = state
-  return pass?.handOver?.group === group ? giveUp(state, pass, reason, nowMillis) : [state, nothing]
+  const wish = state.pass?.handOvers.get(group)
+  return wish === undefined ? [state, nothing] : giveUp(state, wish, reason, nowMillis)
 }
 
-const giveUp = (state: PlacementState, pass: Pass, reason: StayReason, nowMillis: number): PlacementStep =>
-  pass.handOver === undefined
-    ? [state, nothing]
-    : conclude({ ...state, pass: { ...pass, handOver: undefined } }, pass.handOver, staying(reason), nowMillis)
+const giveUp = (state: PlacementState, wish: Wish, reason: StayReason, nowMillis: number): PlacementStep =>
+  conclude(withHandOver(state, wish.group, undefined), wish, staying(reason), nowMillis)
 
 /**
  * Records how the attempt ended. If it was not worth its cost, the other agents are told, because one of them makes the
@@ -206,13 +225,12 @@ export const transferred = (
   state: PlacementState,
   { group, nowMillis, outcome }: Happened<"Transferred">
 ): PlacementStep => {
-  const { pass } = state
-  const wish = pass?.handOver
-  if (pass === undefined || wish?.group !== group || wish.calledMillis === undefined) return [state, nothing]
+  const wish = state.pass?.handOvers.get(group)
+  if (wish?.calledMillis === undefined) return [state, nothing]
   const { gainMillis, target, untargeted = false } = wish.verdict
   const tookMillis = nowMillis - wish.calledMillis
   const payback = paybackOf(state, wish, tookMillis)
-  const ended = withGuards({ ...state, pass: { ...pass, handOver: undefined } }, group, (guards) =>
+  const ended = withGuards(withHandOver(state, group, undefined), group, (guards) =>
     recordEnd(
       guards,
       {
