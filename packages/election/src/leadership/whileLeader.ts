@@ -64,7 +64,8 @@ export const makeLeaderWork = Effect.fnUntraced(function* (
   const leaseOf = makeLeaseOf(self, options)
   let running = 0
   const idle = yield* Latch.make(true)
-  const count = (change: number) => Effect.suspend(() => ((running += change) === 0 ? idle.open : idle.close))
+  const count = (change: number) =>
+    Effect.sync(() => ((running += change) === 0 ? idle.openUnsafe() : idle.closeUnsafe()))
   // Exactly one of the two is open. Work may rely on no leadership that is being released.
   const releasing = yield* Latch.make(false)
   const settled = yield* Latch.make(true)
@@ -101,13 +102,20 @@ export const makeLeaderWork = Effect.fnUntraced(function* (
 
   const afterWork = <A, E, R>(release: Effect.Effect<A, E, R>) =>
     Effect.acquireUseRelease(
-      Effect.andThen(settled.close, releasing.open),
+      turnFrom(settled, releasing),
       () => Effect.andThen(idle.await, release),
-      () => Effect.andThen(releasing.close, settled.open)
+      () => turnFrom(releasing, settled)
     )
 
   return { whileLeader, afterWork } satisfies LeaderWork
 })
+
+/** In one step, so that no other fiber comes in between. */
+const turnFrom = (closing: Latch.Latch, opening: Latch.Latch): Effect.Effect<void> =>
+  Effect.sync(() => {
+    closing.closeUnsafe()
+    opening.openUnsafe()
+  })
 
 /** Builds the `LeaderLease` of a term. */
 const makeLeaseOf = (
