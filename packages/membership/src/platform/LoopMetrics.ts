@@ -56,8 +56,9 @@ export const makeLoopMetrics = <Kind extends string = string>(name: string): Loo
       yield* Metric.value(iterations)
       yield* Metric.value(lastDuration)
       yield* Metric.value(up)
-      const registered = yield* Metric.snapshot
-      if (!registered.some(({ id }) => id === `${name}_errors_total`)) yield* Metric.value(noErrors)
+      // A snapshot would compute every metric's value, and each tick of a job registers an election's loop.
+      const registered = (yield* Metric.MetricRegistry).values()
+      if (!registered.some(({ id }) => id === errors.id)) yield* Metric.value(noErrors)
     }),
     completed,
     completedUnsafe,

@@ -26,7 +26,7 @@ import {
   overlapLeftMillis
 } from "./core/leaseContenderState.ts"
 import { drawSmallTerm, readGrants, recordGrants } from "./leaderNotes.ts"
-import { leaseElectionLoop, registerLoop } from "./leaseElectionMetrics.ts"
+import { leaseElectionLoop } from "./leaseElectionMetrics.ts"
 import { makeLeaseElectionNode } from "./leaseElectionNode.ts"
 import { failOverOf, LeaseElectionOptions, type LeaseElectionOptionsInput, timingOf } from "./LeaseElectionOptions.ts"
 import { describeWait } from "./reportWait.ts"
@@ -76,7 +76,7 @@ const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.T
     // Where writes may be lost, a lease that looks unchanged may have had another holder.
     ...(store.mayLoseWrites !== true && { vacancy: timeOf(vacancyMillis) })
   })
-  yield* registerLoop
+  yield* leaseElectionLoop.register
   const node = yield* makeLeaseElectionNode(
     { self, holder, name: options.name, timing },
     {

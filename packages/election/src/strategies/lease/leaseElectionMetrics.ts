@@ -1,23 +1,13 @@
 /** Metrics and logs about the store of a lease election. */
 import { makeLoopMetrics, monotonicMillis } from "@coterie/membership"
 import { logSeldom } from "@coterie/membership/internal/logSeldom"
-import { Effect, Metric } from "effect"
+import { Effect } from "effect"
 
 import type { LeaseStoreError } from "../../stores/LeaseStore.ts"
 import type { LeaseAnswer } from "./core/leaseContenderState.ts"
 
 /** Calls to the lease store: one iteration each, errors by the reason's name. */
 export const leaseElectionLoop = makeLoopMetrics<LeaseStoreError["reason"]["_tag"]>("lease_election")
-
-const registries = new WeakSet<Metric.MetricRegistry>()
-
-/** Registers the loop's metrics once. That reads every metric of the process, and each tick of a job is an election. */
-export const registerLoop: Effect.Effect<void> = Effect.gen(function* () {
-  const registry = yield* Metric.MetricRegistry
-  if (registries.has(registry)) return
-  yield* leaseElectionLoop.register
-  registries.add(registry)
-})
 
 /**
  * Counts failed calls, and logs an outage when it begins, seldom while it lasts, and when it ends. A store that is full

@@ -1,9 +1,9 @@
-import { assert, it, vi } from "@effect/vitest"
-import { Effect, Logger, Metric } from "effect"
+import { assert, it } from "@effect/vitest"
+import { Effect, Logger } from "effect"
 
 import { TimedOut, Unavailable } from "../../../src/ConsensusGroups.ts"
 import { LeaseStoreError } from "../../../src/stores/LeaseStore.ts"
-import { makeStoreReporter, registerLoop } from "../../../src/strategies/lease/leaseElectionMetrics.ts"
+import { makeStoreReporter } from "../../../src/strategies/lease/leaseElectionMetrics.ts"
 
 const unavailable = (detail: string) => new Unavailable({ detail })
 
@@ -23,16 +23,4 @@ it.effect.each([
     assert.lengthOf(logged, 1)
     assert.strictEqual(JSON.stringify(logged).includes("PgBouncer"), namesPool)
   })
-)
-
-it.effect("only the first election of a process reads its other metrics", () =>
-  Effect.gen(function* () {
-    const registry = yield* Metric.MetricRegistry
-    const values = vi.spyOn(registry, "values")
-    yield* registerLoop
-    assert.include([...registry.keys()].join(), "lease_election_errors_total")
-    values.mockClear()
-    yield* registerLoop
-    assert.isEmpty(values.mock.calls)
-  }).pipe(Effect.provideService(Metric.MetricRegistry, new Map()))
 )
