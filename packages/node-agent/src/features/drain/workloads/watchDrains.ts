@@ -14,18 +14,22 @@ const eta = Metric.gauge("drain_eta_seconds", {
   description: "Estimated time until a drained node is empty, at the rate so far; reported by the agents' leader"
 })
 
-/** Time between two reports while a drained node still has work, and once all are empty. */
+/** The least time between two reports while a drained node still has work, and the time once all are empty. */
 const busyInterval = Duration.seconds(2)
 const restInterval = Duration.seconds(30)
+
+/** A report reads every group. With many groups, frequent reports would take the processor time that the handovers need. */
+const busyPause = (took: Duration.Duration) =>
+  Duration.clamp(Duration.times(took, 8), { minimum: busyInterval, maximum: restInterval })
 
 const follow = (nodes: ReadonlyArray<string>) =>
   Effect.gen(function* () {
     const isLeader = yield* (yield* AgentElection).election?.isLeader ?? Effect.succeed(false)
-    const left = yield* Effect.forEach(nodes, (node) =>
-      isLeader ? reportDrain(node) : Effect.as(forgetDrain(node), 0)
+    const [took, left] = yield* Effect.timed(
+      Effect.forEach(nodes, (node) => (isLeader ? reportDrain(node) : Effect.as(forgetDrain(node), 0)))
     )
     // A follower checks as often as a busy leader, because it may be elected at any time.
-    yield* Effect.sleep(!isLeader || left.some((count) => count > 0) ? busyInterval : restInterval)
+    yield* Effect.sleep(!isLeader || left.some((count) => count > 0) ? busyPause(took) : restInterval)
   }).pipe(Effect.forever, Effect.ensuring(Effect.forEach(nodes, forgetDrain)))
 
 export const watchDrains = Overrides.use(({ changes }) =>
