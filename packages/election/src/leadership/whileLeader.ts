@@ -69,6 +69,14 @@ export const makeLeaderWork = Effect.fnUntraced(function* (
   // Exactly one of the two is open. Work may rely on no leadership that is being released.
   const releasing = yield* Latch.make(false)
   const settled = yield* Latch.make(true)
+  // Releases can overlap, and the last one would give away the lease of work that started after the first.
+  let releases = 0
+  const countRelease = (change: number) =>
+    Effect.sync(() => {
+      const [closing, opening] = (releases += change) === 0 ? [releasing, settled] : [settled, releasing]
+      closing.closeUnsafe()
+      opening.openUnsafe()
+    })
 
   /**
    * Waits for leadership. If a leadership has expired without an announcement, it pauses and checks again, so that work
@@ -102,20 +110,13 @@ export const makeLeaderWork = Effect.fnUntraced(function* (
 
   const afterWork = <A, E, R>(release: Effect.Effect<A, E, R>) =>
     Effect.acquireUseRelease(
-      turnFrom(settled, releasing),
+      countRelease(1),
       () => Effect.andThen(idle.await, release),
-      () => turnFrom(releasing, settled)
+      () => countRelease(-1)
     )
 
   return { whileLeader, afterWork } satisfies LeaderWork
 })
-
-/** In one step, so that no other fiber comes in between. */
-const turnFrom = (closing: Latch.Latch, opening: Latch.Latch): Effect.Effect<void> =>
-  Effect.sync(() => {
-    closing.closeUnsafe()
-    opening.openUnsafe()
-  })
 
 /** Builds the `LeaderLease` of a term. */
 const makeLeaseOf = (

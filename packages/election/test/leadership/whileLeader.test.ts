@@ -127,6 +127,22 @@ describe("whileLeader", () => {
     })
   )
 
+  it.effect("nothing starts until the last of two overlapping releases has ended", () =>
+    Effect.gen(function* () {
+      const { afterWork, set, whileLeader } = yield* workOfA
+      const started = yield* Deferred.make<void>()
+      const released = yield* Deferred.make<void>()
+      yield* set("a", 1)
+      yield* Effect.forkChild(afterWork(Deferred.await(released)), { startImmediately: true })
+      yield* afterWork(Effect.void)
+      yield* Effect.forkChild(whileLeader(endless(started)))
+      yield* TestClock.adjust("1 second")
+      assert.isFalse(yield* Deferred.isDone(started))
+      yield* Deferred.succeed(released, undefined)
+      yield* Deferred.await(started)
+    })
+  )
+
   it.effect("work knows its lease: token, time left, and a check that follows the clock", () =>
     Effect.gen(function* () {
       const { extend, set, whileLeader } = yield* leasedWorkOfA
