@@ -62,8 +62,8 @@ export const EngineMember = Schema.Struct({
   /** Absent if the member responds. */
   silence: Schema.optional(MemberSilence),
   /**
-   * For a member that is not responding: whether the other members can still reach it. Absent if the engine does not
-   * report that.
+   * For a member that is not responding, or cannot be asked: whether the other members can still reach it. Absent if
+   * the engine does not report that.
    */
   isReachedByPeers: Schema.optional(Schema.Boolean),
   /**

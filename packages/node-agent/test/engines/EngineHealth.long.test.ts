@@ -248,3 +248,22 @@ it.effect.each([
     assert.isTrue((yield* Fiber.join(asking)).isOk)
   })
 )
+
+it.effect("ok-to-stop does not trust what the peers of a member that has just died still say of it", () =>
+  Effect.gen(function* () {
+    const vouched = {
+      ...reading(names),
+      members: names.map((name) => ({ name, ...(name === "m3" && { isReachedByPeers: true }) }))
+    }
+    let isNoticed = false
+    const { agents } = yield* startAgents(() => (isNoticed ? reading(["m1", "m2"]) : vouched))
+    const asking = yield* okToStopReport({ nodes: ["m2"], hosts: [], zones: [] }).pipe(
+      Effect.provideContext(agents[0]),
+      Effect.forkChild({ startImmediately: true })
+    )
+    yield* pass(3)
+    isNoticed = true
+    yield* pass(3)
+    assert.isFalse((yield* Fiber.join(asking)).isOk)
+  })
+)

@@ -8,17 +8,23 @@ import type { Selection } from "../../engines/core/answerStop.ts"
 import type { Feature } from "../../Feature.ts"
 import { answerFor } from "./answerFor.ts"
 import type { OkToStopReport } from "./api.ts"
+import { peersWordMillis, restsOnPeers } from "./peersWord.ts"
 
-/** The answer of `check --without`. */
+/** The answer of `check --without`, from a reading that knows nothing from before the question. */
 export const askEngine = Effect.fnUntraced(
   function* (features: ReadonlyArray<Feature>, flags: EngineFlags, selection: Selection) {
-    const { contact, reading } = yield* openEngine(features, flags)
-    const found = yield* answerFor([{ name: contact.kind.title, reading }], selection)
+    const ask = Effect.gen(function* () {
+      const { contact, reading } = yield* openEngine(features, flags)
+      return { reading, found: yield* answerFor([{ name: contact.kind.title, reading }], selection) }
+    }).pipe(Effect.scoped)
+    const first = yield* ask
+    // A script may ask just after it has stopped another node.
+    const isInDoubt = "isOk" in first.found && first.found.isOk && restsOnPeers(first.reading)
+    const { found } = isInDoubt ? yield* Effect.delay(ask, peersWordMillis) : first
     if ("mistake" in found) return yield* usageError(found.mistake)
     const report: OkToStopReport = { schema: "ok-to-stop/v1", ...found }
     return report
   },
-  Effect.scoped,
   // The answer says what the drivers would log.
   Effect.provideService(References.MinimumLogLevel, "None")
 )

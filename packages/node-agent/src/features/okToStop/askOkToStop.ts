@@ -16,7 +16,7 @@ import { OkToStopApi, OkToStopReport } from "./api.ts"
 /** The agent's reading is renewed no sooner. */
 const pollInterval = Duration.seconds(1)
 
-/** An answer takes two readings, and each may wait for a member that hangs. */
+/** An answer takes two readings or more, up to 5 s apart, and each may wait for a member that hangs. */
 const answerTime = Duration.seconds(15)
 
 interface Asking {

@@ -1,5 +1,6 @@
 /** Starts the feature `okToStop`. */
-import { Duration, Effect, Layer, Option } from "effect"
+import { monotonicMillis } from "@coterie/membership"
+import { Effect, Layer, Option } from "effect"
 
 import { jsonAnswer } from "../../api/jsonAnswer.ts"
 import { NotThere } from "../../api/problems.ts"
@@ -10,6 +11,7 @@ import { Overrides } from "../drain/Overrides.ts"
 import { Turns } from "../drain/Turns.ts"
 import { answerFor } from "./answerFor.ts"
 import { OkToStopApi, type OkToStopReport, SelectionInvalid } from "./api.ts"
+import { peersWordMillis, restsOnPeers } from "./peersWord.ts"
 
 export const okToStopLayer = Layer.effectDiscard(
   serve(OkToStopApi, {
@@ -28,25 +30,31 @@ export const okToStopLayer = Layer.effectDiscard(
 )
 
 /** The groups are kept for 1 s, and may rest on answers that were kept as long. */
-const keptTime = Duration.seconds(2)
+const keptMillis = 2000
+
+/** How long before its start a thorough reading like this one may have learnt something. */
+const lagMillis = (engines: ReadonlyArray<SourcedReading>): number => {
+  if (engines.some(({ reading }) => restsOnPeers(reading))) return keptMillis + peersWordMillis
+  return engines.every(({ isFirstHand }) => isFirstHand === true) ? 0 : keptMillis
+}
 
 /**
- * A script may ask just after it has stopped another node, or brought one back. So only a reading that began after the
- * question counts. The first one refuses a wrong name at once. What other agents add may be older, so a reading that
- * needs them waits until that has expired.
+ * A script may ask just after it has stopped another node, or brought one back. So only a reading that knows nothing
+ * from before the question counts. The first one refuses a wrong name at once.
  */
 export const okToStopReport = Effect.fnUntraced(function* (selection: Selection) {
-  const first = yield* read(selection, "fresh")
-  yield* answer(selection, first)
-  const atOnce = areFirstHand(first) ? yield* read(selection, "thorough") : first
-  return yield* answer(
-    selection,
-    areFirstHand(atOnce) ? atOnce : yield* Effect.delay(read(selection, "thorough"), keptTime)
-  )
+  const askedMillis = yield* monotonicMillis
+  let engines = yield* read(selection, "fresh")
+  yield* answer(selection, engines)
+  let waitedMillis: number
+  do {
+    const passedMillis = (yield* monotonicMillis) - askedMillis
+    waitedMillis = Math.max(passedMillis, lagMillis(engines))
+    yield* Effect.sleep(waitedMillis - passedMillis)
+    engines = yield* read(selection, "thorough")
+  } while (lagMillis(engines) > waitedMillis)
+  return yield* answer(selection, engines)
 })
-
-const areFirstHand = (engines: ReadonlyArray<SourcedReading>): boolean =>
-  engines.every(({ isFirstHand }) => isFirstHand === true)
 
 /**
  * Only the agents' leader knows the turns, and a restart's command may stop it. But a turn drains its node, and every

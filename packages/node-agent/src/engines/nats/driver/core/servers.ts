@@ -143,6 +143,7 @@ const memberOf = (look: Look, name: string, isHeardFrom: boolean): EngineMember 
     version: server?.ver ?? greeting?.version,
     runId: server?.id ?? greeting?.server_id,
     ...storageOf(data),
+    ...(greeting === undefined && server === undefined && isHeardFrom && { isReachedByPeers: true }),
     ...(silence && { silence, isReachedByPeers: isHeardFrom, ...remedyFor(silence, greeting) })
   }
 }
