@@ -6,7 +6,7 @@ import { LeaderDocument, LeaderNote } from "../../src/index.ts"
 import { TestCluster } from "../../src/testing/index.ts"
 
 class Settings extends Context.Service<Settings, LeaderDocument<object>>()(
-  "@coterie/election/test/note/keepUnknownFields.test/Settings"
+  "@coterie/election/test/note/keepUnknownFields.long.test/Settings"
 ) {}
 
 /** Starts a node, runs one update, and returns what the node then reads. */
