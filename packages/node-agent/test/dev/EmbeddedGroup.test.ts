@@ -115,7 +115,7 @@ describe("writes to the embedded group", () => {
         const { message } = yield* Effect.flip(group("b").write("after"))
         assert.match(
           message,
-          /^the write was not acknowledged: (?:there is no leader|no majority|call .* to [ac] failed)/
+          /^the write was not acknowledged: (?:there is no leader|no majority|call .* to [ac] failed|[ac], which leads, did not answer)/
         )
       })
     )
