@@ -24,7 +24,7 @@ export const Transfers = ShardKind.make({
   rpcs: RpcGroup.make(Rpc.make("Send", { payload: Transfer, error: Insufficient }))
 })
 
-/** Long enough to outlast a crash. */
+/** Long enough to wait for a new owner after a crash. A call that was sent to the dying owner still fails. */
 export const patiently = { timeout: "20 seconds" } as const
 
 // Runs at the first call for an account, in the process that owns its shard.

@@ -16,7 +16,7 @@ import { unreadGroups } from "./core/unreadGroups.ts"
 import { Groups } from "./Groups.ts"
 
 const byHand =
-  "this agent does not transfer leaders (locality.mode, locality.policy): run coterie leader GROUP --transfer NODE"
+  "this agent does not transfer leaders: set locality.mode to act, with a policy other than nearestPeer, or run coterie leader GROUP --transfer NODE"
 
 /** An agent knows only for its own node whether leaders are moved automatically, and whether the engine refuses that. */
 export const groupWorkloads = Effect.gen(function* () {
