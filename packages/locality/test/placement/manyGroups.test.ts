@@ -1,3 +1,4 @@
+// @effect-diagnostics effectFnImplicitAny:off
 import { ConsensusGroups, InMemoryGroups } from "@coterie/election"
 import { assert, it } from "@effect/vitest"
 import { Effect, Layer, References } from "effect"

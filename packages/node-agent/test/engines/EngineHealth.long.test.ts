@@ -253,7 +253,7 @@ it.effect("ok-to-stop does not trust what the peers of a member that has just di
   Effect.gen(function* () {
     const vouched = {
       ...reading(names),
-      members: names.map((name) => ({ name, ...(name === "m3" && { isReachedByPeers: true }) }))
+      members: [{ name: "m1" }, { name: "m2" }, { name: "m3", isReachedByPeers: true }]
     }
     let isNoticed = false
     const { agents } = yield* startAgents(() => (isNoticed ? reading(["m1", "m2"]) : vouched))
