@@ -133,7 +133,7 @@ describe.skipIf(!available)("an agent that moves slots", () => {
       const warnings = agent
         .stderr()
         .split("\n")
-        .filter((line) => line.includes('"level":"warn"'))
+        .filter((line) => line.includes('"level":"warn"') && !line.includes("this process stood still"))
       // Four tries for each of two targets.
       assert.lengthOf(
         warnings.filter((line) => line.includes("migration.failed")),

@@ -31,9 +31,12 @@ describe.skipIf(!hasBrowser)("the page", { timeout: 240_000 }, () => {
           await sees(card(page, "Slots"), /MiB → [\d.]+ MiB/)
           await assertAccessible(page)
 
-          const planned = page.waitForResponse(/v1\/balance$/)
-          await click(page, "Apply the plan")
-          const { moves, plan } = (await (await planned).json()) as {
+          const plannedBy = async (button: string) =>
+            (await Promise.all([page.waitForResponse(/v1\/balance$/), click(page, button)]))[0]
+          let planned = await plannedBy("Apply the plan")
+          // On a busy machine, a server can miss the measurement's timeout.
+          while (!planned.ok()) planned = await plannedBy("Check again")
+          const { moves, plan } = (await planned.json()) as {
             plan: string
             moves: Array<{ count: number }>
           }

@@ -75,13 +75,15 @@ it("a process whose work fails after a while gives its shards back, and never be
 
 it("a second process with one name does not coordinate, and takes part once the first has stopped", async () => {
   const { runs, sql, start } = hostsHere()
-  const coordinator = await start("coordinator")
+  // If the lease expired in a stall, a twin would coordinate too early.
+  const patient = { lease: "5 seconds" } as const
+  const coordinator = await start("coordinator", patient)
   await coordinator.ready()
-  const first = await start("twin")
+  const first = await start("twin", patient)
   await until(() => runs("twin") === 2)
   const conflicts = () => Number(/^coterie_swim_conflicts_total (\d+)/m.exec(first.metrics())?.[1] ?? 0)
   const before = conflicts()
-  const second = await start("twin")
+  const second = await start("twin", patient)
   // The second has found its name taken, and has tried again. All hosts here share their metrics.
   await until(() => conflicts() >= before + 2)
   await first.ready()
