@@ -64,6 +64,26 @@ describe("a dead node is emptied although a drop", () => {
     )
 })
 
+describe("a drained node hands a tenant's shard over to a follower", () => {
+  const pending = [{ shard: 0, from: "b", to: "d" }]
+  for (const [name, other, fields] of [
+    ["while a drop of the tenant hangs there", many(1, "cdb", { wanted: 2 }), {}],
+    ["while another copy of the tenant leaves that node", many(1, "cb"), { pending }]
+  ])
+    it.effect(name, () =>
+      Effect.gen(function* () {
+        const cluster = {
+          nodes: [{ id: "a", condition: "draining" }, { id: "b" }, { id: "c" }, { id: "d" }],
+          shards: [...other, ...many(1, "ab")],
+          tenants: [{ shards: [0, 1], perNodeMax: 2 }],
+          ...fields
+        }
+        yield* (yield* loopOver(cluster, { methods: { dropReplica: () => Effect.never } }))(1)
+        assert.strictEqual(cluster.shards[1].replicas[0], "b")
+      })
+    )
+})
+
 describe("the loop", () => {
   for (const limit of ["maxMovesTotal", "maxMovesPending"])
     it.effect(`counts a former leader's pending moves against ${limit}`, () =>

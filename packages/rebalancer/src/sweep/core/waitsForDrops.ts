@@ -5,9 +5,9 @@
  * shard 7 there and moves shard 9 in. If both started together and the drop failed, n1 would be over its limit. But if
  * all moves waited for all drops, one hung drop would stop a drain elsewhere.
  *
- * So a move starts only if it is safe however the drops end. It waits if its own shard is dropping a copy, if its
- * tenant may be losing a copy on its target, or if a node would exceed a limit while the dropped copies are still
- * there.
+ * So a move starts only if it is safe however the drops end. It waits if its own shard is dropping a copy, if it brings
+ * a copy to a node where its tenant may be losing one, or if a node would exceed a limit while the dropped copies are
+ * still there.
  */
 import { makeLayout } from "../../planner/core/model/layout.ts"
 import { copiesOf } from "../../planner/core/model/pending.ts"
@@ -35,7 +35,9 @@ export const waitsForDrops = (
   const reserve = nodes.some(({ limit }) => limit !== undefined)
     ? makeReserve(withUnknownLoads(snapshot, catchingUp), dropping, holdersOf([...dropping]))
     : () => true
-  return (move) => dropping.has(move.shard) || contested.get(move.shard)?.has(move.to) === true || !reserve(move)
+  const needsSeat = ({ shard, to }: PendingMove): boolean =>
+    contested.get(shard)?.has(to) === true && !holdersOf([shard]).has(to)
+  return (move) => dropping.has(move.shard) || needsSeat(move) || !reserve(move)
 }
 
 /** Above any limit, but still a load that can be read and added up. */

@@ -48,8 +48,9 @@ export const makeWaves = (
   return (index: number, earliest: number): number => {
     const from = moves.from[index]!
     const to = moves.to[index]!
-    const { arrivals, departures } = moves.isHandOver[index] === 1 ? ofHandovers : ofCopies
-    let wave = Math.max(earliest, room?.firstWave(index) ?? 0, seats.firstWave(index))
+    const isHandOver = moves.isHandOver[index] === 1
+    const { arrivals, departures } = isHandOver ? ofHandovers : ofCopies
+    let wave = Math.max(earliest, room?.firstWave(index) ?? 0, isHandOver ? 0 : seats.firstWave(index))
     if (wave === Infinity) return -1
     if (wave === 0 && inFirstWave >= firstWaveMax) wave = 1
     for (let next = -1; next !== wave;) {
