@@ -65,18 +65,17 @@ describe("a dead node is emptied although a drop", () => {
 })
 
 describe("a drained node hands a tenant's shard over to a follower", () => {
-  const pending = [{ shard: 0, from: "b", to: "d" }]
-  for (const [name, other, fields] of [
-    ["while a drop of the tenant hangs there", many(1, "cdb", { wanted: 2 }), {}],
-    ["while another copy of the tenant leaves that node", many(1, "cb"), { pending }]
+  for (const { name, on, pending } of [
+    { name: "while a drop of the tenant hangs there", on: "cdb", pending: [] },
+    { name: "while another copy of the tenant leaves that node", on: "cb", pending: [{ shard: 0, from: "b", to: "d" }] }
   ])
     it.effect(name, () =>
       Effect.gen(function* () {
         const cluster = {
           nodes: [{ id: "a", condition: "draining" }, { id: "b" }, { id: "c" }, { id: "d" }],
-          shards: [...other, ...many(1, "ab")],
+          shards: [...many(1, on, { wanted: 2 }), ...many(1, "ab")],
           tenants: [{ shards: [0, 1], perNodeMax: 2 }],
-          ...fields
+          pending
         }
         yield* (yield* loopOver(cluster, { methods: { dropReplica: () => Effect.never } }))(1)
         assert.strictEqual(cluster.shards[1].replicas[0], "b")
