@@ -30,7 +30,8 @@ const makeRouter = Effect.gen(function* () {
     Effect.sync(() => {
       for (const [shard, owner] of hints) if (owner === node) hints.delete(shard)
     })
-  yield* Stream.runForEach(changes, ({ member }) => forget(member.id)).pipe(Effect.forkScoped)
+  const losses = Stream.filter(changes, ({ member }) => member.state !== "alive")
+  yield* Stream.runForEach(losses, ({ member }) => forget(member.id)).pipe(Effect.forkScoped)
 
   const attempt = Effect.fn(function* (entry: typeof Entry.Type) {
     const shard = shardOfKey(entry.key, shards.length)

@@ -51,7 +51,8 @@ const installNpm = (version: string, files: string) => {
 
 const makeBase = async () => {
   const { files, name } = await containerOf("scratch")
-  await exec("debootstrap", ["--variant=minbase", "bookworm", files])
+  // Node links to libatomic, so its image has that library too.
+  await exec("debootstrap", ["--variant=minbase", "--include=libatomic1", "bookworm", files])
   cpSync(process.execPath, join(files, "usr/local/bin/node"))
   installNpm("11", files)
   for (const bin of ["npm", "npx"])

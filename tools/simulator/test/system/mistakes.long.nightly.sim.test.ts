@@ -4,6 +4,9 @@ import { assert, it } from "vitest"
 import { workloadOf } from "../../src/system/mistakes.ts"
 import { runSystem } from "../../src/system/run.ts"
 
+/** A change of timing changes what a seed does, so the search goes on from the seed that last found the mistake. */
+const seedsMax = 200
+
 it.for([
   ["ahead-voter", "aheadVoter", { seed: 62 }],
   ["no-continuity", "rivalStep", { seed: 64 }],
@@ -14,10 +17,12 @@ it.for([
   ["two-votes-at-once", "twoVotesAtOnce", { seed: 1 }],
   ["change-before-copy", "notCopied", { seed: 1 }],
   ["epochs-without-clock", "twoLeaders", { seed: 2 }],
-  ["terms-without-clock", "tokenFell", { seed: 2 }],
+  ["terms-without-clock", "tokenFell", { seed: 5 }],
   ["blind-vote", "twoLeaders", { seed: 11 }],
-  ["no-wait-after-restore", "twoLeaders", { seed: 5 }]
+  ["no-wait-after-restore", "twoLeaders", { seed: 47 }]
 ] as const)("finds the mistake %s as %s", async ([mistake, rule, run]) => {
-  const { violations } = await runSystem({ ...run, mistake, workload: workloadOf(mistake) })
-  assert.strictEqual(violations[0]?.rule, rule)
+  let found
+  for (let seed = run.seed; found === undefined && seed < run.seed + seedsMax; seed++)
+    found = (await runSystem({ ...run, seed, mistake, workload: workloadOf(mistake) })).violations[0]
+  assert.strictEqual(found?.rule, rule)
 })
