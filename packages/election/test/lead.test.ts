@@ -167,7 +167,7 @@ describe("lead", () => {
     }).pipe(Effect.scoped)
   )
 
-  it.live("gives no vote to a peer without the secret, unless the others still accept plaintext", () =>
+  it.live("shuts out a peer without the secret, unless the others still accept plaintext", () =>
     Effect.gen(function* () {
       const folder = yield* temporaryFolder
       const ports = yield* Effect.promise(() => freePorts(3))
@@ -186,11 +186,12 @@ describe("lead", () => {
         Effect.gen(function* () {
           for (const self of ["b", "c"]) yield* joinAs(self, { secret })
           yield* Effect.promise(() => until(() => said.filter((line) => line.startsWith("this node")).length >= 3))
-          assert.isFalse(a.isLeader())
+          assert.isUndefined(a.leader())
         })
       )
       for (const self of ["b", "c"]) yield* joinAs(self, { secret, plaintext: true })
-      yield* Effect.promise(() => until(a.isLeader))
+      // On a machine that stalls, any of the three may win.
+      yield* Effect.promise(() => until(() => a.leader() !== undefined))
     }).pipe(Effect.scoped)
   )
 
