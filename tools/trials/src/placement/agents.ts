@@ -74,18 +74,19 @@ class Fleet {
   readonly #nodes: ReadonlyArray<WanNode>
   readonly #launcher: Launcher
   readonly #settings: Readonly<Record<string, object>>
+  readonly #configOf: ReturnType<typeof clusterOf>
   readonly #running = new Map<number, Program>()
 
   constructor(nodes: ReadonlyArray<WanNode>, launcher: Launcher, settings: Readonly<Record<string, object>>) {
     this.#nodes = nodes
     this.#launcher = launcher
     this.#settings = settings
+    this.#configOf = clusterOf(nodes.map(addressesOf))
   }
 
   async start(node: number): Promise<void> {
     const place = this.#place(node)
-    const config = clusterOf(this.#nodes.map(addressesOf))(addressesOf(place), {
-      membership: { keys: undefined },
+    const config = this.#configOf(addressesOf(place), {
       // The trial reads the API, and drains, from outside the namespace.
       api: { allowPlaintext: true, allowRemoteChanges: true },
       drain: { readinessDelay: "0s" },
@@ -110,14 +111,14 @@ class Fleet {
     if (status !== 202) throw new Error(`${idOf(node)} does not drain: ${status} ${body}`)
   }
 
-  /** What the node's agent decided lately; an agent that does not answer is asked again soon. */
+  /** Each agent gives the recent decisions of all. One that does not answer is asked again soon. */
   async collect(node: number): Promise<void> {
     const body = await this.#ask(node, `/v1/decisions?limit=${decisionsPerInterval}`)
     if (body === "") return
     for (const decision of Schema.decodeSync(Decisions)(body).decisions) {
-      const { action, at, group } = decision
-      this.latest.set(`${node} ${group}`, decision)
-      if (action._tag === "Transfer") this.handOvers.set(`${node} ${group} ${at}`, decision)
+      const { action, at, group, self } = decision
+      this.latest.set(`${self} ${group}`, decision)
+      if (action._tag === "Transfer") this.handOvers.set(`${self} ${group} ${at}`, decision)
     }
   }
 

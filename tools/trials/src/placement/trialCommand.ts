@@ -15,7 +15,7 @@ import type { TrialReport } from "./TrialReport.ts"
 /** The agents' `locality`, with the product's default timing. */
 const byDefault = { mode: "act" }
 /** With `--quick`: waits so short that a wrong second handover shows within a minute. */
-const quick = { mode: "act", interval: "5s", persistence: "20s", settle: "20s", cooldown: "30s" }
+export const quick = { mode: "act", interval: "5s", persistence: "20s", settle: "20s", cooldown: "30s" }
 
 /** A report with the promises that it breaks. */
 type Result = TrialReport & { readonly broken: ReadonlyArray<string> }
