@@ -56,9 +56,12 @@ describe("the real code in the simulator", () => {
     assert.deepStrictEqual((await runSystem(run)).violations, [])
   })
 
-  it("keeps its promises when a move of replicas is cancelled just after the promotion", async ({ skip }) => {
+  it.for([
+    ["a move of replicas is cancelled just after the promotion", 120_195_626],
+    ["a promotion arrives after its learner's removal", 166_722_458]
+  ] as const)("keeps its promises when %s", async ([, seed], { skip }) => {
     skip(!isLong, "it runs only with COTERIE_LONG=1")
-    assert.deepStrictEqual((await runSystem({ workload: "replicas", seed: 120_195_626 })).violations, [])
+    assert.deepStrictEqual((await runSystem({ workload: "replicas", seed })).violations, [])
   })
 
   it("keeps its promises with fresh seeds", async () => {

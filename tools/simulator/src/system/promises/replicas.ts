@@ -99,7 +99,10 @@ export class ReplicaRules {
 
   /** A cluster's leader is about to make a change for an agent. */
   checkChange(change: MemberChange, cluster: Cluster): void {
-    const { replica } = cluster.members.find(({ id }) => "member" in change && id === change.member) ?? {}
+    const member = cluster.members.find(({ id }) => "member" in change && id === change.member)
+    // A request may arrive after its member's removal, and the engine then refuses it.
+    if (member === undefined) return
+    const { replica } = member
     if (change._tag === "Promote") this.checkVote(replica, cluster)
     if (change._tag === "Remove" && replica !== undefined && this.foreign.has(replica))
       this.#world.violate("foreignRemoved", `${replica.name} of ${replica.group} is not ours, and is removed`)
