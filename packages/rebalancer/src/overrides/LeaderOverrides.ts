@@ -12,7 +12,6 @@ import { OptionInvalid } from "@coterie/membership/internal/options"
 import { Clock, Duration, Effect, Layer, Random, Schedule, Schema, Stream, Struct, SubscriptionRef } from "effect"
 
 import { nothingDecided } from "./core/decided.ts"
-import { newerForm } from "./core/publishedForms.ts"
 import { decideAsLeader, type DecisionAnswer, type DecisionRequest, lastPauseOf, SentBatch } from "./decideAsLeader.ts"
 import { Decided, Decision, type DecisionBatch, DecisionRefused, Overrides, DecisionsUnavailable } from "./Overrides.ts"
 import { readOverrides } from "./overridesText.ts"
@@ -157,36 +156,29 @@ const decisionsSince = (
 
 /** What this node knows to be decided; the leader's copy spreads to all nodes. */
 const makeCopy = Effect.gen(function* () {
-  const full = yield* makeDocument("decisions-full")
-  // Only a leader of 1.8 publishes this one.
-  const basic = yield* makeDocument("decisions")
-  const adopt = (text: string) =>
-    Effect.flatMap(readOverrides(text), full.publish).pipe(
-      Effect.catch((error) => Effect.logWarning("what operators decided could not be told", error))
-    )
-  const known = yield* SubscriptionRef.make<Decided>(nothingDecided)
-  yield* Stream.merge(basic.changes, full.changes).pipe(
-    Stream.mapEffect(() => Effect.zipWith(basic.current, full.current, newerForm)),
-    Stream.runForEach((decided) => SubscriptionRef.set(known, decided)),
-    keepRunning("overrides"),
-    Effect.forkScoped
-  )
-  return { adopt, changes: Stream.changes(SubscriptionRef.changes(known)) }
-})
-
-const makeDocument = Effect.fnUntraced(function* (name: string) {
   const document = yield* VersionedDocument.make({
-    name,
+    name: "decisions-full",
     schema: Decided,
     initial: { value: nothingDecided, version: nothingDecided.version }
   }).pipe(Effect.orDie)
-  const publish = (decided: Decided) =>
-    // A new leader begins with what all may know already.
-    Effect.catchTag(document.replace(decided, decided.version), "VersionNotNewer", () => Effect.void)
+  const adopt = (text: string) =>
+    readOverrides(text).pipe(
+      Effect.flatMap((decided) => document.replace(decided, decided.version)),
+      // A new leader begins with what all may know already.
+      Effect.catchTag("VersionNotNewer", () => Effect.void),
+      Effect.catch((error) => Effect.logWarning("what operators decided could not be told", error))
+    )
   const changes = Effect.gen(function* () {
     // Listening starts before the copy is read, so that no change falls between.
     const later = yield* Stream.toQueue(document.changes, { capacity: 16 })
     return Stream.concat(Stream.fromEffect(document.current), Stream.fromQueue(later))
   }).pipe(Stream.unwrap)
-  return { publish, changes, current: Effect.map(document.current, ({ value }) => value) }
+  const known = yield* SubscriptionRef.make<Decided>(nothingDecided)
+  yield* changes.pipe(
+    Stream.mapEffect(() => document.current),
+    Stream.runForEach(({ value }) => SubscriptionRef.set(known, value)),
+    keepRunning("overrides"),
+    Effect.forkScoped
+  )
+  return { adopt, changes: Stream.changes(SubscriptionRef.changes(known)) }
 })

@@ -136,7 +136,7 @@ for (const [place, made] of Object.entries(places)) {
 }
 
 describe("decisions on the voters' disks", () => {
-  it.effect("reach every node whole, in the document that 1.8 reads too", () =>
+  it.effect("reach every node whole, in the document that 2.0 reads too", () =>
     Effect.gen(function* () {
       const { membershipOf, start } = yield* makeCluster
       const agents = [yield* start("a"), yield* start("b")]

@@ -8,12 +8,12 @@ import { Membership, VersionedDocument } from "@coterie/membership"
 import { Effect, Schema, Stream } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"
-import { sentencesOf } from "../../core/sentencesOf.ts"
 import type { PartReport } from "../../engines/MemberRemover.ts"
 import { Health } from "../../Health.ts"
 import { voterIds } from "../../peers/agents/core/ownList.ts"
 import { livingAgents } from "../../peers/gather.ts"
 import { PeerNetwork } from "../../peers/PeerNetwork.ts"
+import { UnreadList } from "../../peers/UnreadList.ts"
 import { Status } from "../../runtime/status/Status.ts"
 import { commandOf, hasLeft, isUnderWay, type Operation } from "../drain/intents/Operation.ts"
 import { awaitsStart, blocked, stillVoter, voteBlocked } from "./core/rules.ts"
@@ -26,9 +26,8 @@ const OperationStatus = Schema.Struct({
   leaving: Schema.optionalKey(Schema.String),
   decommissioned: Schema.Array(Schema.String),
   findings: Schema.optionalKey(Schema.Array(Finding)),
-  /** The findings as sentences. The schema of 1.8 requires both lists. */
-  problems: Schema.Array(Schema.String),
-  notes: Schema.Array(Schema.String)
+  problems: UnreadList,
+  notes: UnreadList
 })
 /** What every node knows of the operations. */
 type OperationStatus = typeof OperationStatus.Type
@@ -98,7 +97,7 @@ export const statusOf = (
   const others = obstacle === undefined ? returned : [...returned, ...voteBlocked.find(obstacle)]
   const decommissioned = all.filter(hasLeft).map(({ node }) => node)
   const operation = all.find(isUnderWay)
-  if (operation === undefined) return { decommissioned, findings: others, ...sentencesOf(others) }
+  if (operation === undefined) return { ...empty, decommissioned, findings: others }
   const turn = latest?.node === operation.node ? latest : undefined
   const findings = applyRules([blocked, awaitsStart], {
     node: operation.node,
@@ -106,7 +105,7 @@ export const statusOf = (
     blockers: turn?.tracking.blockers ?? [],
     newcomer: turn?.report?.start?.name
   }).concat(others)
-  return { leaving: operation.node, decommissioned, findings, ...sentencesOf(findings) }
+  return { ...empty, leaving: operation.node, decommissioned, findings }
 }
 
 /**

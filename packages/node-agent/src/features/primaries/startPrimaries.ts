@@ -1,11 +1,10 @@
 /** Opens the primaries of an engine, places them, and offers them to the status and to the routes about groups. */
 import { Finding } from "@coterie/election"
-import { resolve } from "@coterie/election/rules"
 import { Membership, PeerCall } from "@coterie/membership"
 import { Effect, Ref, Schema } from "effect"
 
-import { sentencesOf } from "../../core/sentencesOf.ts"
 import type { EnginePrimaries, PrimariesHost, PrimariesOffer } from "../../engines/EnginePrimaries.ts"
+import { UnreadList } from "../../peers/UnreadList.ts"
 import { shareFromLeader } from "../../runtime/election/shareFromLeader.ts"
 import type { OpenEngine } from "../../runtime/engines/OpenEngines.ts"
 import { onReload } from "../../runtime/reload/Reloader.ts"
@@ -19,10 +18,6 @@ import { makeFailovers } from "./makeFailovers.ts"
 import { makePlacer, type Placer } from "./makePlacer.ts"
 import { makeRecorder } from "./makeRecorder.ts"
 
-const replyBytesMax = 1_048_576
-const Explanation = Schema.NullOr(PrimariesReport)
-const Sentences = Schema.Array(Schema.String)
-
 /**
  * Only the agents' leader knows its mode, its cooldown and its failures. It replies null if it cannot explain the
  * group.
@@ -30,20 +25,13 @@ const Sentences = Schema.Array(Schema.String)
 const explainCall = PeerCall.make({
   name: "primaries.explain",
   request: Schema.Struct({ group: Schema.optional(Schema.String) }),
-  reply: Explanation,
+  reply: Schema.NullOr(PrimariesReport),
   timeout: "5 seconds",
-  replyBytesMax
+  replyBytesMax: 1_048_576
 })
-/** Only served: agents of 1.8 make this call instead where the engine chooses the successor. */
-const explainAllCall = PeerCall.make({ name: "primaries.preferred", reply: Explanation, replyBytesMax })
-/** The schema of 1.8 requires the sentences. */
 const findingsCall = PeerCall.make({
   name: "primaries.findings",
-  reply: Schema.Struct({
-    problems: Sentences,
-    notes: Sentences,
-    findings: Schema.Array(Finding)
-  })
+  reply: Schema.Struct({ findings: Schema.Array(Finding), problems: UnreadList, notes: UnreadList })
 })
 
 /** Runs until the scope closes. Without an `offer`, the primaries are placed by the ranks in the engine's reading. */
@@ -78,7 +66,7 @@ export const startPrimaries = Effect.fnUntraced(function* (
 
 const reportPlacement = Effect.fnUntraced(function* (placer: Placer) {
   const ofLeader = yield* shareFromLeader(findingsCall, () =>
-    Effect.map(placer.findings, (findings) => ({ ...sentencesOf(resolve(findings).findings), findings }))
+    Effect.map(placer.findings, (findings) => ({ findings, problems: [], notes: [] }))
   )
   const findings = Effect.flatMap(ofLeader(), (reply) =>
     reply === undefined ? placer.findings : Effect.succeed(reply.findings)
@@ -116,10 +104,8 @@ const makeExplain = Effect.fnUntraced(function* (
       }))
     } satisfies PrimariesReport
   })
-  const orNull = (group?: string) => Effect.orElseSucceed(here(group), () => null)
-  const oneOfLeader = yield* shareFromLeader(explainCall, ({ group }) => orNull(group))
-  yield* shareFromLeader(explainAllCall, () => orNull())
+  const ofLeader = yield* shareFromLeader(explainCall, ({ group }) => Effect.orElseSucceed(here(group), () => null))
   return Effect.fnUntraced(function* (group: string | undefined) {
-    return (yield* oneOfLeader({ group })) ?? (yield* here(group))
+    return (yield* ofLeader({ group })) ?? (yield* here(group))
   })
 })

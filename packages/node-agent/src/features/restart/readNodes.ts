@@ -17,7 +17,7 @@ import { Turns } from "../drain/Turns.ts"
 import { Groups } from "../groups/Groups.ts"
 import { combineReadings, nodesOf, qualified } from "./core/nodesOf.ts"
 import { isCalled } from "./core/progress.ts"
-import type { RestartFacts, RestartNode, RestartNodesReport } from "./responses.ts"
+import type { RestartFacts, RestartNodesReport } from "./responses.ts"
 
 /**
  * With `wanted`, the report also has what a restart plans with. With `of`, a platform reads only the groups of those
@@ -40,10 +40,7 @@ export const readNodes = Effect.fnUntraced(function* (
   const draining = yield* (yield* Overrides).drainingNodes
   const reading = combineReadings(engines)
   const nodes = nodesOf(reading).map((node) =>
-    Object.assign(node, {
-      transfers: views.flatMap((view) => transferOf(view, (word) => isCalled(node, word), draining)),
-      agent: agents.find(({ id }) => isCalled(node, id))
-    })
+    Object.assign(node, { transfers: [], agent: agents.find(({ id }) => isCalled(node, id)) })
   )
   // A node without a run id shows its restart only while it is down, which may be shorter than a reading is kept.
   if (wanted !== undefined && nodes.some(({ answers, runId }) => answers && runId === undefined)) yield* health.forget
@@ -101,16 +98,3 @@ const readAgents = Effect.gen(function* () {
       isDrainable: (metadata[serverLabel] ?? noServer) === noServer
     }))
 })
-
-/** Only the agent beside a leader can hand its group over. */
-const transferOf = (
-  { group, replicas }: GroupView,
-  isIt: (replica: string) => boolean,
-  draining: ReadonlySet<string>
-): RestartNode["transfers"] => {
-  if (!replicas.some(({ agents, id, role }) => role === "leader" && isIt(id) && agents.length > 0)) return []
-  const successors = replicas.filter(
-    ({ agents, answers, role }) => role === "voter" && answers !== false && !agents.some((agent) => draining.has(agent))
-  )
-  return [{ group, successors: successors.map(({ id }) => id) }]
-}

@@ -30,8 +30,8 @@ export const RestartNode = Schema.Struct({
   trouble: Schema.optional(Schema.String),
   /** How many groups it leads. */
   leadCount: Schema.Natural,
-  /** The groups that its agent can hand over, each with the replicas that may take it. */
-  transfers: Schema.Array(Schema.Struct({ group: Schema.String, successors: Names })),
+  /** Empty. The command line of 2.0 requires the list, but does not read it. */
+  transfers: Schema.optional(Schema.Array(Schema.Json)),
   /** The live agent beside it. */
   agent: Schema.optional(
     Schema.Struct({

@@ -19,8 +19,6 @@ export const AgentReport = Schema.Struct({
   folder: Schema.optional(Schema.String),
   votes: Schema.Boolean,
   isFounder: Schema.optional(Schema.Boolean),
-  /** Always true. A leader of 1.8 appoints no agent without it. */
-  isAppointable: Schema.optional(Schema.Boolean),
   /** It accepts a vote, but asks for none. */
   isSpare: Schema.optional(Schema.Boolean)
 })

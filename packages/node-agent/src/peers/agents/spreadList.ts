@@ -115,7 +115,6 @@ const serveReport = Effect.fnUntraced(function* (agents: KeptAgents) {
       folder: wantsVote || agents.isSpare() ? yield* asSentence(agents.folder) : undefined,
       votes: agents.current().votes,
       isFounder: agents.isFounder(),
-      isAppointable: true,
       isSpare: agents.isSpare() && !wantsVote
     }
   })

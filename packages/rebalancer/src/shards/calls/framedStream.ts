@@ -52,23 +52,14 @@ const frameBytesMax = 32 * 1024 * 1024
 
 const pingMillis = 1000
 
-interface OtherEnd {
-  /** Set by its `Hello`. */
-  version?: number
-}
-
 /** Takes over a stream. It is closed when nothing has arrived for `silenceMillis`. */
 export const makeFramedStream = (
   stream: Duplex,
   { clock, silenceMillis }: { readonly clock: Clock.Clock; readonly silenceMillis: number },
   listener: FrameListener
 ): FramedStream => {
-  const other: OtherEnd = {}
-  const writer = makeWriter(stream, other, listener.onDrain)
-  const read = makeReader((frame) => {
-    if (frame._tag === "Hello") other.version = frame.version
-    listener.onFrame(frame)
-  })
+  const writer = makeWriter(stream, listener.onDrain)
+  const read = makeReader(listener.onFrame)
   let detail = "the connection was closed"
   // Counted in rings, not read from the clock: a stall of this process is not silence of the other.
   let silentMillis = 0
@@ -103,7 +94,7 @@ export const makeFramedStream = (
  * The first frames go out when the running code and its promises have ended. Later ones gather until that write is
  * done, in the next turn at the earliest.
  */
-const makeWriter = (stream: Duplex, other: OtherEnd, onDrain: () => void): Omit<FramedStream, "destroy"> => {
+const makeWriter = (stream: Duplex, onDrain: () => void): Omit<FramedStream, "destroy"> => {
   let batch: Batch = { parts: [], bytesMax: 0 }
   const flush = (): void => {
     if (batch.parts.length === 0) return
@@ -123,7 +114,7 @@ const makeWriter = (stream: Duplex, other: OtherEnd, onDrain: () => void): Omit<
   }
   const send = (frame: Frame): void => {
     if (batch.parts.length === 0 && stream.writableLength === 0) nextTick(flush)
-    addFrame(batch, frame, other.version)
+    addFrame(batch, frame)
     if (batch.parts.length >= 2 * batchFrames || batch.bytesMax >= backlogBytesMax) flush()
   }
   return {

@@ -13,7 +13,7 @@ import { ShardCallFailed } from "../model/ShardCallFailed.ts"
 import type { Attempt, NoAnswer, Reply } from "./Attempt.ts"
 import { readContext, writeContext } from "./callContext.ts"
 import type { ChannelKind, ChannelMessage } from "./Channel.ts"
-import { type Encoded, withoutJsonNotes } from "./values.ts"
+import type { Encoded } from "./values.ts"
 
 /** One message. The caller numbers its calls. */
 export type Frame =
@@ -31,15 +31,15 @@ export type Frame =
   | { readonly _tag: "Reply"; readonly id: number; readonly reply: Reply }
   /** The call did not run: this connection was opened under a key that its shards no longer use. */
   | { readonly _tag: "Reconnect"; readonly id: number }
-  /** The owner's first message, and the caller's before its first call. A caller of 1.8 sends none. */
-  | { readonly _tag: "Hello"; readonly version: number }
+  /** The owner's first message, and the caller's before its first call. */
+  | { readonly _tag: "Hello" }
   /** The owner's last message: calls without a reply did not run. */
   | { readonly _tag: "Goodbye" }
   /** Sent every second by both ends. */
   | { readonly _tag: "Ping" }
 
-/** Version 1 is release 1.8, whose callers send labels and spans only if they get a version. */
-export const hello = { _tag: "Hello", version: 2 } satisfies Frame
+/** A peer of 2.0 sends notes as JSON only after a `Hello` with this version. */
+const version = 2
 
 /** Bytes before the head. */
 export const prefixBytes = 9
@@ -54,10 +54,9 @@ export interface Batch {
   bytesMax: number
 }
 
-/** `version` is that of the reader's `Hello`. */
-export const addFrame = (batch: Batch, frame: Frame, version = 1): void => {
+export const addFrame = (batch: Batch, frame: Frame): void => {
   const head = JSON.stringify(headOf(frame))
-  const value = version > 1 ? valueOf(frame) : withoutJsonNotes(valueOf(frame))
+  const value = valueOf(frame)
   batch.parts.push(head, value)
   batch.bytesMax += prefixBytes + 3 * head.length + (typeof value === "string" ? 3 : 1) * value.length
 }
@@ -69,7 +68,7 @@ const headOf = (frame: Frame): ReadonlyArray<Schema.Json> => {
     const context = writeContext(frame.attempt)
     return frame.kind === undefined && context.length === 0 ? head : [...head, frame.kind ?? null, ...context]
   }
-  if (frame._tag === "Hello") return [frame._tag, frame.version]
+  if (frame._tag === "Hello") return [frame._tag, version]
   if (frame._tag === "Message") {
     const { id, message } = frame
     return message._tag === "Credit" ? [message._tag, id, message.bytes] : [message._tag, id]
@@ -142,7 +141,6 @@ const frameOf = (head: ReadonlyArray<unknown>, value: Encoded): Frame | undefine
     case "Reconnect":
       return { _tag: kind, id: number(id) }
     case "Hello":
-      return { _tag: kind, version: typeof head[1] === "number" ? head[1] : 1 }
     case "Goodbye":
     case "Ping":
       return { _tag: kind }

@@ -7,7 +7,7 @@ import type { Attempt, NoAnswer, Reply, Send, Withdraw } from "./Attempt.ts"
 import { makeCallQueue } from "./callQueue.ts"
 import type { Peer } from "./Channel.ts"
 import { makeFramedStream } from "./framedStream.ts"
-import { type Frame, hello } from "./frames.ts"
+import type { Frame } from "./frames.ts"
 
 export interface InboundParts {
   readonly clock: Clock.Clock
@@ -96,7 +96,7 @@ export const serveConnection = (
       }
     }
   )
-  stream.send(hello)
+  stream.send({ _tag: "Hello" })
   return {
     sayGoodbye: () => {
       withdrawAll()

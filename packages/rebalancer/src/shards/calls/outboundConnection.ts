@@ -6,7 +6,7 @@ import type { Clock } from "effect"
 import { type Attempt, type NoAnswer, ownerChanged, type Reply, type Send } from "./Attempt.ts"
 import type { Peer } from "./Channel.ts"
 import { type FramedStream, makeFramedStream } from "./framedStream.ts"
-import { type Frame, hello } from "./frames.ts"
+import type { Frame } from "./frames.ts"
 import { Slab } from "./Slab.ts"
 
 /** A connection to one owner. */
@@ -138,7 +138,7 @@ const writeWaiting = (connection: Connection): void => {
 const receive = (connection: Connection, frame: Frame): void => {
   if (!connection.isGreeted) {
     connection.isGreeted = true
-    connection.stream?.send(hello)
+    connection.stream?.send({ _tag: "Hello" })
     writeWaiting(connection)
   }
   if (frame._tag === "Reply") return reply(connection, frame.id, frame.reply)

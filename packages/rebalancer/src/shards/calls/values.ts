@@ -59,7 +59,7 @@ const stringifyWithNotes = ({ notes, value }: Annotated): string | undefined => 
   return 3 * text.length <= encodedBytesMax ? text : undefined
 }
 
-/** The same value for a process that may be of release 1.8, which reads notes only in V8's format. */
+/** The same value with its notes in V8's format, which is how a call carries them as a message. */
 export const withoutJsonNotes = (encoded: Encoded): Encoded =>
   typeof encoded === "string" && hasNotes(encoded) ? serializeWithNotes(decodeAnnotated(encoded)) : encoded
 

@@ -14,7 +14,7 @@ import { makeFramedStream } from "../../../src/shards/calls/framedStream.ts"
 import { addFrame, type Frame, writeBatch } from "../../../src/shards/calls/frames.ts"
 import { serveConnection } from "../../../src/shards/calls/inboundConnection.ts"
 import { makeOutboundConnection } from "../../../src/shards/calls/outboundConnection.ts"
-import { encodeValue } from "../../../src/shards/calls/values.ts"
+import { decodeAnnotated, encodeValue, withoutJsonNotes } from "../../../src/shards/calls/values.ts"
 
 const clock = Context.get(Context.empty(), Clock.Clock)
 const timing = { clock, silenceMillis: 60_000 }
@@ -159,7 +159,7 @@ it("a call brings its label and its span to the owner", async () => {
   expect(deliver.mock.calls[0][0]).toMatchObject(context)
 })
 
-it("an owner greets as a caller of 1.8 expects", async () => {
+it("an owner greets with the version that a caller of 2.0 looks for", async () => {
   const [near, far] = duplexPair()
   onTestFinished(serveConnection(far, { clock, deliver: vi.fn<Send>(), admits: () => true, onClose() {} }).destroy)
   let received = ""
@@ -172,16 +172,8 @@ const answering =
   (value?: Attempt["question"]): Send =>
   ({ question }, onReply) => (onReply({ _tag: "Answered", value: value ?? question }), () => false)
 
-/** An end of a connection that sends only what the test gives it. */
-const bareEnd = (duplex) => {
-  const frames: Array<Frame> = []
-  const end = makeFramedStream(duplex, timing, { onFrame: (frame) => frames.push(frame), onDrain() {}, onClose() {} })
-  onTestFinished(end.destroy)
-  return { ...end, first: (tag) => vi.waitUntil(() => frames.find(({ _tag }) => _tag === tag), 60_000) }
-}
-
-/** V8 may write equal values as different bytes, so the test reads them as 1.8 does. */
-const readAs18 = (encoded) => {
+/** V8 may write equal values as different bytes, so the test decodes them. */
+const readV8 = (encoded) => {
   const bytes = Buffer.from(encoded)
   const mark = "\0coterie:notes:1"
   expect(bytes.subarray(-mark.length).toString()).toBe(mark)
@@ -195,38 +187,18 @@ describe("a value with notes", () => {
   const notes = [{}, { at: ["DateTimeUtc"] }]
   const question = encodeValue(new Annotated(value, notes))
 
-  it("travels as JSON both ways between two processes of this release", async () => {
+  it("travels as JSON both ways over a connection", async () => {
     expect(question).toBeTypeOf("string")
     expect(await connect(answering()).call({ question })).toEqual({ _tag: "Answered", value: question })
   })
 
-  it("reaches an owner of 1.8 in that release's format, also as the last item of a stream", async () => {
-    const [near, far] = duplexPair()
-    const owner = bareEnd(far)
-    const outbound = makeOutboundConnection(timing)
-    outbound.open(near)
-    onTestFinished(outbound.destroy)
-    const open = (peer) => (peer.receive({ _tag: "Data", value: question }), { receive() {} })
-    outbound.send({ ...attempt, question, channel: { kind: "stream", open } }, () => {})
-    owner.send({ _tag: "Hello", version: 1 })
-    const call = await owner.first("Call")
-    expect(readAs18(call.attempt.question)).toEqual([value, notes])
-    owner.send({ _tag: "Opened", id: call.id })
-    expect(readAs18((await owner.first("Message")).message.value)).toEqual([value, notes])
+  it("travels in V8's format in a request that is a message, and arrives whole in the response", () => {
+    expect(readV8(Buffer.from(writeRequest({ ...attempt, question }).encoded, "base64"))).toEqual([value, notes])
+    expect(readResponse(writeResponse({ _tag: "Answered", value: question })).value).toBe(question)
   })
 
-  it("reaches a caller of 1.8 in that release's format", async () => {
-    const [near, far] = duplexPair()
-    onTestFinished(
-      serveConnection(far, { clock, deliver: answering(question), admits: () => true, onClose() {} }).destroy
-    )
-    const caller = bareEnd(near)
-    caller.send({ _tag: "Call", id: 0, attempt })
-    expect(readAs18((await caller.first("Reply")).reply.value)).toEqual([value, notes])
-  })
-
-  it("has the format of 1.8 over a transport without streams, where no release is known", () => {
-    expect(readAs18(Buffer.from(writeRequest({ ...attempt, question }).encoded, "base64"))).toEqual([value, notes])
-    expect(readAs18(readResponse(writeResponse({ _tag: "Answered", value: question })).value)).toEqual([value, notes])
+  it("is read from a response in V8's format, as an owner of 2.0 sends it", () => {
+    const reply = readResponse(writeResponse({ _tag: "Answered", value: withoutJsonNotes(question) }))
+    expect(decodeAnnotated(reply.value)).toEqual(new Annotated(value, notes))
   })
 })

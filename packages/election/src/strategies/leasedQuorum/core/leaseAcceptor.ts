@@ -136,11 +136,9 @@ export const decideGrant = (
   ]
 }
 
-/** A leader that sends no number may give out leases without a record. 0 leaves the record as it is. */
-const lastingAfter = ({ lastingMillis: known }: LeaseAcceptor, { lastingMillis }: LeaseRequest): number | undefined => {
-  if (lastingMillis === undefined) return known === 0 ? undefined : known
-  return lastingMillis === 0 ? known : lastingMillis
-}
+/** A leader that gives out no leases leaves the record as it is. */
+const lastingAfter = ({ lastingMillis: known }: LeaseAcceptor, { lastingMillis = 0 }: LeaseRequest) =>
+  lastingMillis === 0 ? known : lastingMillis
 
 const refusal = (
   acceptor: LeaseAcceptor,

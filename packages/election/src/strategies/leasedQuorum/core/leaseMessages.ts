@@ -37,7 +37,7 @@ export type LeaseRequest = Claiming & {
   readonly asksBack?: boolean
   /** A bid of a leader whose lease is running. */
   readonly isSitting?: boolean
-  /** How long the leases that the sender gives out may last; 0 while it gives out none. */
+  /** How long the leases that the sender gives out may last; 0 while it gives out none. A query has none. */
   readonly lastingMillis?: number
 }
 

@@ -283,11 +283,10 @@ export const earlierLasting =
     return { millis: Math.max(0, ...all.map((millis) => millis ?? 0)), isNone: all.every((millis) => millis === 0) }
   }
 
-/** Whether a quorum has stored at least this `lastingMillis` under this epoch. A voter of 1.8 stores none. */
+/** Whether a quorum has stored at least this `lastingMillis` under this epoch. */
 export const isLastingStored = ({ lastingAt, members }: LeasedQuorumState, epoch: number, millis: number): boolean =>
   lastingAt.epoch === epoch &&
-  [...lastingAt.voters.values()].filter((stored) => stored === undefined || stored >= millis).length >=
-    quorumSize(members.length)
+  [...lastingAt.voters.values()].filter((stored = 0) => stored >= millis).length >= quorumSize(members.length)
 
 /** The epoch since which this node has led without a gap, when it is an earlier one than this. */
 export const continuedEpoch =

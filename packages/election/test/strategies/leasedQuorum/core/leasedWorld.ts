@@ -83,7 +83,7 @@ export class LeasedWorld {
     this.#disks.delete(id)
   }
 
-  /** Leaves only the promise on the disk, as 1.8 and users' own stores do. */
+  /** Leaves only the promise on the disk, as 1.8 stored it, and as users' own stores do. */
   strip(id: string): void {
     this.#disks.set(id, { promised: this.#disks.get(id).promised })
   }

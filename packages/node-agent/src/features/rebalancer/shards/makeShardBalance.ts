@@ -13,7 +13,7 @@ import {
 import { Effect, Ref, Schema, Stream, SubscriptionRef } from "effect"
 
 import { BalanceRefused } from "../../../api/problems.ts"
-import { sentencesOf } from "../../../core/sentencesOf.ts"
+import { UnreadList } from "../../../peers/UnreadList.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
 import { shareFromLeader } from "../../../runtime/election/shareFromLeader.ts"
 import { onReload } from "../../../runtime/reload/Reloader.ts"
@@ -37,8 +37,7 @@ const progressCall = PeerCall.make({
   reply: Schema.Struct({
     mode: Schema.Literals(["advise", "act"]),
     wanted: Schema.optional(Schema.Natural),
-    /** The schema of 1.8 requires these sentences. */
-    problems: Schema.Array(Schema.String),
+    problems: UnreadList,
     findings: Schema.Array(Finding)
   })
 })
@@ -101,7 +100,7 @@ const shareProgress = Effect.fnUntraced(function* ({ findings, planning, setting
     Effect.zipWith(SubscriptionRef.get(settings), findings, ({ mode }, found) => ({
       mode,
       wanted: planning.last()?.plan.moves.length,
-      problems: sentencesOf(found).problems,
+      problems: [],
       findings: found
     }))
   )

@@ -31,7 +31,7 @@ const addresses = { url: Schema.String, peerAddress: Schema.String }
 const Launch = Schema.Struct({ command: Names, flags: CopiedFlags, listeners: Names, hasRun: Flag })
 export type Launch = typeof Launch.Type
 
-/** For `Start`. An agent that knows `launch` prefers it. */
+/** For `Start`. `command` counts only without `launch`, which a driver without `replicaCommand` cannot give. */
 const startFields = { command: Names, launch: Schema.optional(Launch) }
 
 /** A group as one of its replicas sees it, without asking the others. */
@@ -261,9 +261,7 @@ const StepRequest = Schema.Struct({
   /** Without a token, the agent only reads. */
   token: Schema.optional(Schema.Finite),
   /** The agent looks for damage, even if the step does not need that. */
-  inspects: Flag,
-  /** Always true. Without it, an agent of 1.8 reports every failure as a sentence. */
-  acceptsTypedErrors: Flag
+  inspects: Flag
 })
 export type StepRequest = typeof StepRequest.Type
 

@@ -107,7 +107,7 @@ export const readGroup = Effect.fnUntraced(function* (request: StepRequest, tool
   let first: Pick<StepResult, "isUnauthorized" | "summary"> | undefined
   for (const node of delegatesOf(yield* snapshot)) {
     const reply = yield* Effect.result(
-      Effect.tap(tools.nodes.step(node, { ...request, acceptsTypedErrors: true }), ({ reading }) =>
+      Effect.tap(tools.nodes.step(node, request), ({ reading }) =>
         Effect.flatMap(snapshot, (now) => tools.records.confirm(reading, now))
       )
     )

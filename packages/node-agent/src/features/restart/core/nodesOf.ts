@@ -37,8 +37,7 @@ export const nodesOf = ({ groups, members: all }: EngineReading): ReadonlyArray<
       answers: members.every(({ silence }) => silence === undefined),
       runId: runIds.length === members.length ? runIds.join(" ") : undefined,
       trouble: problemOf(name, members, groups),
-      leadCount: groups.filter(({ leader }) => leader === name).length,
-      transfers: []
+      leadCount: groups.filter(({ leader }) => leader === name).length
     }
   })
 

@@ -7,28 +7,23 @@ import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
 import { Effect, Schedule, Schema } from "effect"
 
 import type { SlotMover, ValkeyCluster } from "../../../engines/valkey/driver/valkey.ts"
+import { UnreadList } from "../../../peers/UnreadList.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
 import { shareFromLeader } from "../../../runtime/election/shareFromLeader.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import { drainingShards } from "../core/shardDrains.ts"
-import { type Wait, waitSentences, waitsIn } from "../core/waits.ts"
+import { type Wait, waitsIn } from "../core/waits.ts"
 import { watchInterval } from "./slotProblems.ts"
 
-const Sentences = Schema.Array(Schema.String)
 const SentWait = Schema.Struct({
   primary: Schema.optional(Schema.String),
   subject: Schema.String,
   isProblem: Schema.Boolean,
   sentence: Schema.String
 })
-/** The schema of 1.8 requires the sentences. */
 const waitsCall = PeerCall.make({
   name: "slots.waits",
-  reply: Schema.Struct({
-    problems: Sentences,
-    notes: Sentences,
-    waits: Schema.Array(SentWait)
-  })
+  reply: Schema.Struct({ waits: Schema.Array(SentWait), problems: UnreadList, notes: UnreadList })
 })
 
 export interface SlotWaits {
@@ -57,7 +52,7 @@ export const makeSlotWaits = Effect.fnUntraced(function* (
       Effect.ensuring(Effect.sync(() => void (latest = [])))
     )
   )
-  const ofLeader = yield* shareFromLeader(waitsCall, () => Effect.succeed({ ...waitSentences(latest), waits: latest }))
+  const ofLeader = yield* shareFromLeader(waitsCall, () => Effect.succeed({ waits: latest, problems: [], notes: [] }))
   const asked = Effect.map(Effect.suspend(ofLeader), (reply) => reply?.waits ?? latest)
   // The status asks every second, and each call to a slow leader counts against its circuit breaker.
   return { fresh, recent: (yield* makeSteadyCache(asked, watchInterval)).get } satisfies SlotWaits

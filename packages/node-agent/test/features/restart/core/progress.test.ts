@@ -14,7 +14,6 @@ const node = (name: string, change: Partial<RestartNode> = {}): RestartNode => (
   aliases: [`agent-${name}`],
   answers: true,
   leadCount: 0,
-  transfers: [],
   ...change
 })
 
