@@ -61,7 +61,6 @@ export default {
         "src/*.ts",
         "src/cron/cronReplica.ts",
         "src/deploy/{coterieService,effectService}.ts",
-        "src/rest/peers.ts",
         "src/platform/platformProcess.ts",
         "src/shards/{effectRunner,shardHost}.ts"
       ],

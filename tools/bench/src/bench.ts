@@ -1,7 +1,7 @@
 /**
  * `npm run bench -- NAME [--help] [--json] [--full] [--idle] [--rounds N] [--seconds N] [--seed N] [--scenario NAME]...
- * [--system NAME]... [--nodes N] [--groups N] [--megabytes N] [--checkout DIRECTORY]...`: runs one benchmark and prints
- * its tables; fails when a promise was not kept. `BenchmarkOptions` says what the flags mean.
+ * [--system NAME]... [--nodes N] [--groups N] [--checkout DIRECTORY]...`: runs one benchmark and prints its tables;
+ * fails when a promise was not kept. `BenchmarkOptions` says what the flags mean.
  */
 import { parseArgs } from "node:util"
 
@@ -10,7 +10,7 @@ import { wholeNumber } from "@coterie/tools-trials/harness/wholeNumber"
 
 import { benchmarks } from "./benchmarks.ts"
 
-const usage = `usage: npm run bench -- <${Object.keys(benchmarks).join(" | ")}> [--help] [--json] [--full] [--idle] [--rounds N] [--seconds N] [--seed N] [--scenario NAME]... [--system NAME]... [--nodes N] [--groups N] [--megabytes N] [--checkout DIRECTORY]...`
+const usage = `usage: npm run bench -- <${Object.keys(benchmarks).join(" | ")}> [--help] [--json] [--full] [--idle] [--rounds N] [--seconds N] [--seed N] [--scenario NAME]... [--system NAME]... [--nodes N] [--groups N] [--checkout DIRECTORY]...`
 
 /** What to run; a sentence on what is wrong with the command; undefined when only help is wanted. */
 const readCommand = () => {
@@ -29,7 +29,6 @@ const readCommand = () => {
         system: { type: "string", multiple: true, default: [] },
         nodes: { type: "string" },
         groups: { type: "string" },
-        megabytes: { type: "string", default: "1000" },
         checkout: { type: "string", multiple: true, default: [] }
       }
     })
@@ -47,7 +46,6 @@ const readCommand = () => {
       scenarios: scenario,
       systems: system,
       checkouts: checkout,
-      megabytes: wholeNumber("megabytes", values.megabytes),
       groups: groups === undefined ? undefined : wholeNumber("groups", groups),
       nodes: nodes === undefined ? undefined : wholeNumber("nodes", nodes)
     }

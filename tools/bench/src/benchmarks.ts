@@ -1,36 +1,21 @@
 /** The benchmarks by name. */
 import { randomInt } from "node:crypto"
 
-import { backupBenchmark } from "./backup/backupBenchmark.ts"
 import { callsBenchmark, callsTables } from "./calls/callsBenchmark.ts"
-import { checkBenchmark } from "./check/checkBenchmark.ts"
 import { cronTrial } from "./cron/cronTrial.ts"
 import { missedGoals } from "./deploy/core/missedGoals.ts"
 import { deployBenchmark } from "./deploy/deployBenchmark.ts"
 import { deployTables } from "./deploy/deployTables.ts"
-import { electionBenchmark } from "./election/electionBenchmark.ts"
-import { executableBenchmark } from "./executable/executableBenchmark.ts"
-import { failoverBenchmark, failoverTable } from "./failover/failoverBenchmark.ts"
+import { failoverBenchmark, failoverTable } from "./election/failoverBenchmark.ts"
+import { idleBenchmark, idleTable } from "./election/idleBenchmark.ts"
 import { featuresBenchmark } from "./features/featuresBenchmark.ts"
 import type { BenchmarkReport } from "./harness/BenchmarkReport.ts"
-import { timingTable } from "./harness/timingTable.ts"
-import { idleBenchmark, idleTable } from "./idle/idleBenchmark.ts"
-import { importBenchmark } from "./imports/importBenchmark.ts"
 import { judgeBenchmark } from "./judge/judgeBenchmark.ts"
 import { leadBenchmark } from "./lead/leadBenchmark.ts"
-import { localityBenchmark } from "./locality/localityBenchmark.ts"
-import { localityTables } from "./locality/localityTables.ts"
-import { coreThroughput } from "./membership/coreThroughput.ts"
 import { membershipBenchmark } from "./membership/membershipBenchmark.ts"
-import { plannerBenchmark, plannerTables } from "./planner/plannerBenchmark.ts"
 import { platformBenchmark } from "./platform/platformBenchmark.ts"
-import { portBenchmark } from "./port/portBenchmark.ts"
-import { brokenAtRest, restBenchmark, restTable } from "./rest/restBenchmark.ts"
 import { scaleBenchmark } from "./scale/scaleBenchmark.ts"
 import { shardsBenchmark, shardsTables } from "./shards/shardsBenchmark.ts"
-import { sqlBenchmark } from "./sql/sqlBenchmark.ts"
-import { streamsBenchmark, streamsTables } from "./streams/streamsBenchmark.ts"
-import { uiBenchmark } from "./ui/uiBenchmark.ts"
 
 /** How a benchmark is to be run. */
 export interface BenchmarkOptions {
@@ -52,8 +37,6 @@ export interface BenchmarkOptions {
   readonly nodes: number | undefined
   /** Groups of a platform; undefined for each of its usual sizes. */
   readonly groups: number | undefined
-  /** Size of the group that is backed up. */
-  readonly megabytes: number
   /** Folders of other built checkouts, where they can be measured beside this one. */
   readonly checkouts: ReadonlyArray<string>
 }
@@ -66,73 +49,39 @@ const say = (line: string): void => console.error(line)
 
 /** Every benchmark by its name on the command line. */
 export const benchmarks: Readonly<Record<string, Benchmark>> = {
-  backup: ({ megabytes, systems }) => backupBenchmark(systems, megabytes),
   calls: async ({ full, rounds = full ? 7 : 3, scenarios, seconds = 2 }) => {
     const { broken, ...data } = await callsBenchmark({ rounds, scenarios, seconds })
     return { tables: callsTables({ ...data, broken }), data, broken }
   },
-  check: ({ nodes, rounds = 7, scenarios }) => checkBenchmark({ names: scenarios, rounds, size: nodes }),
   cron: ({ rounds = 100, seconds = 2 }) => cronTrial(seconds, rounds),
   deploy: async ({ scenarios, seconds = 10, systems }) => {
     const data = await deployBenchmark({ scenarios, seconds, systems }, say)
-    return { tables: deployTables(data), data, broken: missedGoals(data.rows, data.localReadsPerSecond) }
+    return { tables: deployTables(data), data, broken: missedGoals(data.rows) }
   },
   election: async ({ full, idle, rounds = full ? 100 : 20, seconds = full ? 120 : 30 }) => {
-    const steps = idle ? [] : electionBenchmark()
     const atRest = await idleBenchmark(seconds, say)
     const failovers = idle ? [] : await failoverBenchmark(rounds, say)
     return {
-      tables: [...(idle ? [] : [timingTable(steps), failoverTable(failovers)]), idleTable(atRest)],
-      data: idle ? { idle: atRest } : { steps, failovers, idle: atRest },
+      tables: [...(idle ? [] : [failoverTable(failovers)]), idleTable(atRest)],
+      data: idle ? { idle: atRest } : { failovers, idle: atRest },
       broken: []
     }
   },
-  executable: ({ rounds = 15, seconds = 20 }) => executableBenchmark(rounds, seconds),
   features: ({ rounds = 3, scenarios, seed = randomInt(1, 1e9) }) =>
     featuresBenchmark({ rounds, scenarios, seed }, say),
-  import: ({ checkouts, rounds = 11 }) => importBenchmark(rounds, checkouts),
   judge: ({ checkouts, rounds = 1000, seed = 1 }) => judgeBenchmark(rounds, seed, checkouts),
   lead: ({ rounds = 3, seconds = 10 }) => leadBenchmark({ rounds, leaseSeconds: seconds }, say),
-  locality: ({ full }) => {
-    const { broken, ...data } = localityBenchmark(full)
-    return { tables: localityTables(data), data, broken }
-  },
   membership: async ({ nodes, rounds, scenarios }) => {
-    const names = scenarios.filter((name) => name !== "core")
-    const all = scenarios.length === 0
-    const clusters = all || names.length > 0 ? await membershipBenchmark({ names, nodes, rounds }, say) : undefined
-    const core = all || scenarios.includes("core") ? await coreThroughput() : undefined
-    return {
-      tables: [
-        ...(clusters === undefined ? [] : [clusters.table, `${clusters.machine}; ${clusters.load}`]),
-        ...(core === undefined ? [] : [timingTable(core)])
-      ],
-      data: { ...clusters, core },
-      broken: clusters?.broken ?? []
-    }
-  },
-  planner: () => {
-    const { broken, ...data } = plannerBenchmark(say)
-    return { tables: plannerTables({ ...data, broken }), data, broken }
+    const data = await membershipBenchmark({ names: scenarios, nodes, rounds }, say)
+    return { tables: [data.table, `${data.machine}; ${data.load}`], data, broken: data.broken }
   },
   platform: ({ checkouts, groups, idle, seconds = 120, systems }) =>
     platformBenchmark({ checkouts, groups, joins: !idle, restSeconds: seconds, systems }, say),
-  port: ({ rounds = 7, seconds = 2 }) => portBenchmark(rounds, seconds),
-  rest: async ({ nodes = 51, seconds = 180 }) => {
-    const rows = await restBenchmark({ peers: nodes - 1, seconds }, say)
-    return { tables: [restTable(rows)], data: { rows }, broken: brokenAtRest(rows) }
-  },
   scale: ({ nodes, scenarios, seconds = 3 }) =>
     scaleBenchmark({ names: scenarios, size: nodes, restSeconds: seconds }, say),
   shards: async ({ full, rounds = full ? 10 : 2, systems }) => {
     const sizes = full ? [64, 640] : [64]
     const { broken, ...data } = await shardsBenchmark({ rounds, sizes, systems }, say)
     return { tables: shardsTables({ ...data, broken }), data, broken }
-  },
-  sql: ({ rounds = 5 }) => sqlBenchmark(rounds),
-  streams: async ({ full, rounds = full ? 7 : 3, scenarios, systems }) => {
-    const { broken, ...data } = await streamsBenchmark({ rounds, scenarios, systems })
-    return { tables: streamsTables({ ...data, broken }), data, broken }
-  },
-  ui: ({ seconds = 15 }) => uiBenchmark(seconds)
+  }
 }

@@ -9,7 +9,7 @@ import { fileURLToPath } from "node:url"
 
 import { Effect } from "effect"
 
-import { launchBrowser } from "./ui/launchBrowser.ts"
+import { launchBrowser } from "./harness/launchBrowser.ts"
 
 const path = fileURLToPath(new URL("../../../docs/images/platform.png", import.meta.url))
 const demo = fileURLToPath(new URL("../../../examples/platform-demo.ts", import.meta.url))

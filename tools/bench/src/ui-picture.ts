@@ -9,7 +9,7 @@ import { fileURLToPath } from "node:url"
 import { bundleAgent } from "@coterie/tools-trials/harness/bundleAgent"
 import { Effect } from "effect"
 
-import { launchBrowser } from "./ui/launchBrowser.ts"
+import { launchBrowser } from "./harness/launchBrowser.ts"
 
 const path = fileURLToPath(new URL("../../../docs/images/page.png", import.meta.url))
 

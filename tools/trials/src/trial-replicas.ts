@@ -35,7 +35,7 @@ import { runSeeds } from "./replicas/runSeeds.ts"
 
 const usage = `usage: npm run trial:replicas -- [--engine ${engineNames.join("|")}]... [--seed N | --seed FIRST-LAST] [--groups N] [--parallel N] [--keep]
   with the example's host: [--rounds N] [--accidents none | KIND,...]
-  with --built-in:         [--unattended [--minutes N | --three-machines | --noise MINUTES | --history | --tenants | --confined | --power-cuts]] [--steps KIND,...] [--megabytes N] [--oldest] [--program FILE | --program sources]
+  with --built-in:         [--unattended [--three-machines | --noise MINUTES | --history | --tenants | --confined | --power-cuts]] [--steps KIND,...] [--megabytes N] [--oldest] [--program FILE | --program sources]
   with --applications:     [--steps KIND,...] [--oldest] [--program FILE | --program sources]`
 
 const engineNamed = (given: string) => {
@@ -59,7 +59,6 @@ const readFlags = () =>
       accidents: { type: "string" },
       "built-in": { type: "boolean" },
       unattended: { type: "boolean" },
-      minutes: { type: "string" },
       "three-machines": { type: "boolean" },
       noise: { type: "string" },
       history: { type: "boolean" },
@@ -107,7 +106,6 @@ const withExample = (flags: Flags): Trial => {
 
 const possibleSteps = (flags: Flags): ReadonlyArray<StepKind> => {
   if (flags.unattended !== true) return stepKinds
-  if ("minutes" in flags) return machineAccidents
   if ("history" in flags) return [...stepKinds, ...historyKinds, "death"]
   if ("tenants" in flags) return tenantKinds
   if ("confined" in flags) return confinedKinds
@@ -136,8 +134,7 @@ const sizeOf = (flags: Flags): Size => {
     isConfined: flags.confined,
     hasPowerCuts: flags["power-cuts"],
     hasThreeMachines: ["three-machines", "noise", "tenants"].some((flag) => flag in flags),
-    noiseMinutes: flags.noise === undefined ? undefined : wholeNumber("noise", flags.noise),
-    minutes: flags.minutes === undefined ? undefined : wholeNumber("minutes", flags.minutes)
+    noiseMinutes: flags.noise === undefined ? undefined : wholeNumber("noise", flags.noise)
   }
 }
 
@@ -147,8 +144,6 @@ const withBuiltIn = (flags: Flags): Trial => {
     throw new Error(`--confined needs at least 2 groups, not ${size.groups}`)
   if (size.hasPowerCuts === true && locate("xfsIo") === undefined)
     throw new Error("xfs_io is missing; run npm run engines:install")
-  // Each minute may take a new machine, and their network has 253 addresses.
-  if ((size.minutes ?? 0) > 240) throw new Error(`--minutes is at most 240, not ${size.minutes}`)
   const options = optionsOf(flags, (engine, seed) => planSteps(engine, seed, size))
   const programs = { program: flags.program, isOldest: flags.oldest }
   return async () => {
@@ -178,7 +173,7 @@ const withApplications = (flags: Flags): Trial => {
 const readCommand = (): Trial => {
   const flags = readFlags()
   requireNamespaces()
-  const [mode, other] = ["minutes", "three-machines", "noise", "history", "tenants", "confined", "power-cuts"].filter(
+  const [mode, other] = ["three-machines", "noise", "history", "tenants", "confined", "power-cuts"].filter(
     (flag) => flag in flags
   )
   if (mode !== undefined && flags.unattended !== true) throw new Error(`--${mode} needs --unattended`)

@@ -1,9 +1,7 @@
 /**
  * `npm run trial:valkey [-- --server valkey|redis] [--scenario NAME ...] [--json]`: real servers on loopback, and an
  * agent that balances by load while it or a server is killed; some four minutes. With `--scenario chaos [--seed N |
- * --seed FIRST-LAST] [--jobs N]`: three agents under seeded faults. With `--scenario hosts`: two hosts fail one after
- * the other, with and without agents. With `--scenario scale-out`: a fourth shard joins three, and the slots that move
- * are counted; about a minute.
+ * --seed FIRST-LAST] [--jobs N]`: three agents under seeded faults.
  */
 
 import { orUsage } from "./harness/commandLine.ts"
@@ -11,18 +9,13 @@ import { markdownTable } from "./harness/table.ts"
 import { untilSignal } from "./harness/untilSignal.ts"
 import { balanceTrial } from "./valkey/balanceTrial.ts"
 import { chaosTrial } from "./valkey/chaos/chaosTrial.ts"
-import { hostsTrial } from "./valkey/chaos/hostsTrial.ts"
 import { readTrialCommand, type TrialCommand } from "./valkey/readTrialCommand.ts"
-import { scaleOutTrial } from "./valkey/scaleOutTrial.ts"
 
 const usage =
   "usage: npm run trial:valkey -- [--server valkey|redis] [--scenario NAME]... [--seed N | --seed FIRST-LAST] [--jobs N] [--json]"
 
-const trialOf = ({ server, trial }: TrialCommand) => {
-  if (trial._tag === "Balance") return balanceTrial(server, trial.scenarios)
-  if (trial._tag === "Chaos") return chaosTrial(server, trial.seeds, trial.jobs)
-  return trial._tag === "Hosts" ? hostsTrial(server) : scaleOutTrial(server)
-}
+const trialOf = ({ server, trial }: TrialCommand) =>
+  trial._tag === "Balance" ? balanceTrial(server, trial.scenarios) : chaosTrial(server, trial.seeds, trial.jobs)
 
 const run = async (command: TrialCommand): Promise<void> => {
   const { json } = command

@@ -1,7 +1,7 @@
 /** What three processes and their database cost while no client calls. */
 import { Effect } from "effect"
 
-import { processCost, processTree } from "../failover/processCost.ts"
+import { processCost, processTree } from "../harness/processCost.ts"
 import { firstProcesses, type ServiceOptions, startService } from "./startService.ts"
 
 /** The cost of one service. Shares are of one core, in %. */

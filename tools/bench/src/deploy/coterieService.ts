@@ -7,11 +7,11 @@ import { type OwnedShard, runShards } from "@coterie/rebalancer/runShards"
 
 import { connectCounters, type Counter } from "./counters.ts"
 import { counterState } from "./counterState.ts"
-import { report, type ServiceSettings, throwIfBroken, timeoutMillis } from "./protocol.ts"
+import { report, type ServiceSettings, timeoutMillis } from "./protocol.ts"
 import { keysOf, startClients } from "./startClients.ts"
 
 const settings = JSON.parse(process.argv[2] ?? "") as ServiceSettings
-const { database, hasClients, hasState, self, shards, store } = settings
+const { database, hasClients, hasState, self, shards } = settings
 const counters = connectCounters(settings)
 
 const owned = new Set<number>()
@@ -34,8 +34,7 @@ const options = {
   name: "counters",
   shards,
   self,
-  store: store ?? database,
-  ...(store !== undefined && { storeOutage: 120_000 }),
+  store: database,
   host: "127.0.0.1",
   expect: 3,
   signal: stopping.signal
@@ -48,14 +47,12 @@ const service = hasState
       loadsAtOnce: 10,
       state: counterState(counters),
       run: (shard, own) => {
-        throwIfBroken(settings)
         serve(shard, own, () => counters.raise(shard, own.token).then(own.catchUp))
       }
     })
   : await runShards<null, number, Error, null, never, null, number>({
       ...options,
       run: async (shard, own) => {
-        throwIfBroken(settings)
         await counters.fence(shard, own.token)
         const counter = await counters.load(shard, own.signal)
         serve(shard, own, async () => (counter.value = await counters.raise(shard, own.token)))

@@ -1,5 +1,5 @@
 /**
- * Shards that take 7 s to load, through a deployment and its accidents: with standbys, without `state`, and on Effect's
+ * Shards that take 7 s to load, through a rolling restart and a crash: with standbys, without `state`, and on Effect's
  * own cluster.
  */
 import { bundleProgram } from "@coterie/tools-trials/harness/bundleProgram"
@@ -9,13 +9,12 @@ import { Effect } from "effect"
 import type { ScenarioName, SystemName } from "./core/missedGoals.ts"
 import { costAtRest } from "./costAtRest.ts"
 import type { DeployReport } from "./deployTables.ts"
-import { localReads } from "./localReads.ts"
-import { needsOwnStore, runScenarios, scenarioNames, shardCount } from "./runScenarios.ts"
+import { runScenarios, scenarioNames, shardCount } from "./runScenarios.ts"
 import { startService } from "./startService.ts"
 
 /** What to run; an empty list means all. */
 export interface DeployOptions {
-  /** Besides the scenarios of a service: `reads` and `rest`. */
+  /** Besides the scenarios of a service: `rest`. */
   readonly scenarios: ReadonlyArray<string>
   readonly systems: ReadonlyArray<string>
   /** How long each cost at rest is measured. */
@@ -35,14 +34,11 @@ const select = <Name extends string>(flag: string, all: ReadonlyArray<Name>, wan
 
 /** Throws `CommandError` for an unknown name, before anything starts. */
 export const deployBenchmark = (options: DeployOptions, say: (line: string) => void): Promise<DeployReport> => {
-  const parts = select("scenario", [...scenarioNames, "reads", "rest"], options.scenarios)
+  const parts = select("scenario", [...scenarioNames, "rest"], options.scenarios)
   const systems = select("system", systemNames, options.systems)
   const names = scenarioNames.filter((name) => parts.includes(name))
-  const runsOf = (its: ReadonlyArray<ScenarioName>): Array<Run> =>
-    its.length === 0 ? [] : systems.map((system) => [system, its])
-  const runs = runsOf(names.filter((name) => !needsOwnStore(name)))
+  const runs = names.length === 0 ? [] : systems.map((system): Run => [system, names])
   if (systems.includes("standbys") && names.includes("kill")) runs.push(["nothing-to-load", ["kill"]])
-  const waves = [runs, runsOf(names.filter(needsOwnStore))]
   const rests = (parts.includes("rest") ? [64, 640] : []).flatMap((shards) =>
     [true, false].map((hasState) => ({ shards, hasState }))
   )
@@ -54,7 +50,6 @@ export const deployBenchmark = (options: DeployOptions, say: (line: string) => v
       const service = yield* startService({
         program: system === "effect" ? effect : coterie,
         shards: shardCount,
-        hasOwnStore: its.some(needsOwnStore),
         loadMillis: system === "nothing-to-load" ? 0 : 7000,
         hasClients: true,
         hasState: system === "standbys"
@@ -62,10 +57,9 @@ export const deployBenchmark = (options: DeployOptions, say: (line: string) => v
       return yield* Effect.promise(() => runScenarios(service, { names: its, say, system }))
     }, Effect.scoped)
     // The systems mostly wait, so they run at the same time. The parts that measure the processor run alone.
-    const found = yield* Effect.forEach(waves, (wave) => Effect.forEach(wave, runSystem, { concurrency: "unbounded" }))
-    const rows = found.flat(2).toSorted((left, right) => names.indexOf(left.scenario) - names.indexOf(right.scenario))
-    const localReadsPerSecond = parts.includes("reads") ? yield* localReads : undefined
+    const found = yield* Effect.forEach(runs, runSystem, { concurrency: "unbounded" })
+    const rows = found.flat().toSorted((left, right) => names.indexOf(left.scenario) - names.indexOf(right.scenario))
     const atRest = yield* Effect.forEach(rests, (rest) => costAtRest({ ...rest, program: coterie }, options.seconds))
-    return { rows, localReadsPerSecond, atRest }
+    return { rows, atRest }
   }).pipe(Effect.scoped, Effect.runPromise)
 }

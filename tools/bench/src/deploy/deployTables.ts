@@ -1,24 +1,18 @@
 /** The report of the benchmark for people, in the form that docs/benchmarks.md has. */
 import { markdownTable } from "@coterie/tools-trials/harness/table"
 
-import type { DeployRow, LocalReads, ScenarioName, SystemName } from "./core/missedGoals.ts"
+import type { DeployRow, ScenarioName, SystemName } from "./core/missedGoals.ts"
 import type { RestRow } from "./costAtRest.ts"
 
-/** What the benchmark measures; a part that did not run is empty or undefined. */
+/** What the benchmark measures; a part that did not run is empty. */
 export interface DeployReport {
   readonly rows: ReadonlyArray<DeployRow>
-  readonly localReadsPerSecond: LocalReads | undefined
   readonly atRest: ReadonlyArray<RestRow>
 }
 
 const scenarioTitles: Readonly<Record<ScenarioName, string>> = {
   "rolling-restart": "rolling restart",
-  "store-outage": "10 s without PostgreSQL",
-  kill: "`kill -9`",
-  "fourth-process": "a fourth process",
-  "long-outage": "60 s without the store, data elsewhere",
-  "new-first": "rolling restart, new process first",
-  "broken-release": "a broken release"
+  kill: "`kill -9`"
 }
 
 const systemTitles: Readonly<Record<SystemName, string>> = {
@@ -47,8 +41,8 @@ const scenarioTable = (rows: ReadonlyArray<DeployRow>): string =>
       "failed reads",
       "longest wait of a read"
     ],
-    rows.map(({ brokenProcesses, calls, loads, movesPerShard, reads, scenario, stuck, system }) => [
-      scenarioTitles[scenario] + (brokenProcesses === 0 ? "" : `, ${brokenProcesses} of 3 processes started`),
+    rows.map(({ calls, loads, movesPerShard, reads, scenario, stuck, system }) => [
+      scenarioTitles[scenario],
       systemTitles[system],
       `${whole(calls.failed)} of ${whole(calls.count)}`,
       stuck === undefined ? duration(calls.longestWaitMillis) : "did not come to rest",
@@ -72,18 +66,7 @@ const restTable = (rows: ReadonlyArray<RestRow>): string =>
   )
 
 /** One table for each part that ran. */
-export const deployTables = ({ atRest, localReadsPerSecond, rows }: DeployReport): ReadonlyArray<string> => [
+export const deployTables = ({ atRest, rows }: DeployReport): ReadonlyArray<string> => [
   ...(rows.length === 0 ? [] : [scenarioTable(rows)]),
-  ...(localReadsPerSecond === undefined
-    ? []
-    : [
-        markdownTable(
-          ["reads at a copy in the caller's own process", "per second"],
-          [
-            ["`bounded_staleness:2`, one at a time", whole(localReadsPerSecond.bounded)],
-            ["a `Map` behind a promise", whole(localReadsPerSecond.plain)]
-          ]
-        )
-      ]),
   ...(atRest.length === 0 ? [] : [restTable(atRest)])
 ]

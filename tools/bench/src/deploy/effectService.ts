@@ -11,7 +11,7 @@ import { Entity, EntityId, RunnerAddress, Sharding } from "effect/cluster"
 import { Rpc } from "effect/rpc"
 
 import { connectCounters } from "./counters.ts"
-import { report, type ServiceSettings, throwIfBroken } from "./protocol.ts"
+import { report, type ServiceSettings } from "./protocol.ts"
 import { keysOf, startClients } from "./startClients.ts"
 
 const settings = JSON.parse(process.argv[2] ?? "") as ServiceSettings
@@ -28,7 +28,6 @@ const setOwned = (shard: number, isOwned: boolean) =>
 
 const entities = CounterEntity.toLayer(
   Effect.gen(function* () {
-    throwIfBroken(settings)
     const shard = (yield* Entity.CurrentAddress).shardId.id - 1
     const counter = yield* Effect.promise((signal) => counters.load(shard, signal))
     yield* Effect.acquireRelease(setOwned(shard, true), () => setOwned(shard, false))
@@ -55,7 +54,7 @@ const cluster = NodeClusterSocket.layer({
     runnerAddress: Option.some(RunnerAddress.make("127.0.0.1", settings.port)),
     shardsPerGroup: settings.shards
   }
-}).pipe(Layer.provide(PgClient.layer({ url: Redacted.make(settings.store ?? settings.database) })))
+}).pipe(Layer.provide(PgClient.layer({ url: Redacted.make(settings.database) })))
 
 // On SIGTERM the layers close in this order, so the clients finish their calls first.
 Layer.effectDiscard(clients).pipe(Layer.provide(entities), Layer.provide(cluster), Layer.launch, NodeRuntime.runMain)

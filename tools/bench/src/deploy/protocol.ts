@@ -7,12 +7,8 @@ import type { Request } from "./core/figures.ts"
 /** A process's only argument. */
 export interface ServiceSettings {
   readonly self: string
-  /** URL of the PostgreSQL database that holds the data. */
+  /** URL of the PostgreSQL database that holds the data and the leases. */
   readonly database: string
-  /** URL of the store, if it is another server. Coterie then has `storeOutage`. */
-  readonly store: string | undefined
-  /** Whether the work of every shard throws at its start. */
-  readonly isBroken: boolean
   readonly shards: number
   /** How long a shard takes to load. */
   readonly loadMillis: number
@@ -33,11 +29,6 @@ export type Report =
 
 /** A call or read that takes longer has failed. */
 export const timeoutMillis = 5000
-
-/** What the work of a shard does first. */
-export const throwIfBroken = ({ isBroken }: ServiceSettings): void => {
-  if (isBroken) throw new Error("this release is broken")
-}
 
 /** Writes one line to the benchmark. */
 export const report = (line: Report | OwnedShards): void => void process.stdout.write(`${JSON.stringify(line)}\n`)

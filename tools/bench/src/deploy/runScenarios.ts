@@ -1,13 +1,11 @@
 /** One system goes through the scenarios, one after the other, while its clients call. */
-import { setTimeout as sleep } from "node:timers/promises"
 
 import { PollTimeout } from "@coterie/tools-engines"
 import { now } from "@coterie/tools-trials/shards/protocol"
-import { Effect } from "effect"
 
 import { figuresOf } from "./core/figures.ts"
 import type { DeployRow, ScenarioName, SystemName } from "./core/missedGoals.ts"
-import { brokenProcesses, firstProcesses, fourthProcess, nextProcesses, type Service } from "./startService.ts"
+import { firstProcesses, type Service } from "./startService.ts"
 
 /** How many shards each service has. */
 export const shardCount = 30
@@ -24,53 +22,13 @@ const scenarios: Readonly<Record<ScenarioName, Scenario>> = {
       if (system !== "standbys") await atRest({ isInRollout: system === "no-state" })
     }
   },
-  "store-outage": async ({ postgres }) => {
-    await Effect.runPromise(postgres.node.stop)
-    await sleep(10_000)
-    await Effect.runPromise(postgres.node.restart)
-    // Shards that never stopped look at rest at once, before the cluster has noticed anything.
-    await sleep(5000)
-  },
   kill: async ({ processes, start }) => {
     // Not the coordinator: Effect's cluster has none.
     const victim = processes.find(false)
     await processes.stop(victim, "SIGKILL")
     return () => start(victim)
-  },
-  "fourth-process": ({ start }) => start(fourthProcess),
-  "long-outage": async ({ postgres }) => {
-    await Effect.runPromise(postgres.node.stop)
-    await sleep(60_000)
-    await Effect.runPromise(postgres.node.restart)
-    await sleep(5000)
-  },
-  "new-first": async ({ atRest, processes, start }, system) => {
-    // Coterie takes a process for the start of a rollout only if it is much younger than the others.
-    await sleep(30_000)
-    for (const [index, name] of nextProcesses.entries()) {
-      await start(name)
-      if (system !== "standbys") await atRest({ isInRollout: true })
-      await processes.stop(firstProcesses[index] ?? "", "SIGTERM")
-      if (system !== "standbys") await atRest({ isInRollout: true })
-    }
-  },
-  "broken-release": async ({ processes, start }) => {
-    const minute = sleep(60_000)
-    for (const name of brokenProcesses) {
-      const isReady = await start(name, 60_000).then(
-        () => true,
-        () => false
-      )
-      if (!isReady) break
-      await processes.stop(processes.names[0] ?? "", "SIGTERM")
-    }
-    await minute
   }
 }
-
-/** These run in a service of their own, whose store holds no data. */
-export const needsOwnStore = (name: ScenarioName): boolean =>
-  name === "long-outage" || name === "new-first" || name === "broken-release"
 
 /** In the order in which they run. */
 export const scenarioNames = Object.keys(scenarios) as ReadonlyArray<ScenarioName>
@@ -104,8 +62,7 @@ export const runScenarios = async (
         fromMillis = now()
         startsBefore = service.processes.starts
         prepare = await scenarios[scenario](service, system)
-        // A broken release never comes to rest.
-        if (scenario !== "broken-release") await service.atRest()
+        await service.atRest()
       }
     } catch (cause) {
       if (!(cause instanceof PollTimeout)) throw cause
@@ -123,7 +80,6 @@ export const runScenarios = async (
       loads,
       // Without standbys, a shard that moves on during its load was never served.
       movesPerShard: Math.max(service.processes.starts - startsBefore, system === "standbys" ? 0 : loads) / shardCount,
-      brokenProcesses: brokenProcesses.filter((name) => service.processes.names.includes(name)).length,
       seconds: (window.toMillis - fromMillis) / 1000,
       stuck
     })

@@ -12,21 +12,19 @@ import type { Report, ServiceSettings } from "./protocol.ts"
 export interface ServiceOptions extends Pick<ServiceSettings, "shards" | "loadMillis" | "hasClients" | "hasState"> {
   /** The path that `bundleProgram` gave. */
   readonly program: string
-  /** Whether the store is a server of its own. Default false. */
-  readonly hasOwnStore?: boolean
 }
 
 /** A service that runs. Its waits reject with `PollTimeout`. */
 export interface Service {
   readonly processes: ShardProcesses
-  /** The store, which by default also holds the data. */
+  /** The store, which also holds the data. */
   readonly postgres: Postgres
   readonly calls: ReadonlyArray<Request>
   readonly reads: ReadonlyArray<Request>
   /** When each load began. */
   readonly loads: ReadonlyArray<number>
   /** Starts a process, and waits until it says that it is ready. */
-  readonly start: (name: string, timeoutMillis?: number) => Promise<void>
+  readonly start: (name: string) => Promise<void>
   /**
    * Waits until every shard is loaded at its owner, and nothing moves or loads any more. In a rollout the shares may be
    * uneven.
@@ -37,23 +35,13 @@ export interface Service {
 /** The processes that a service begins with. */
 export const firstProcesses = ["a", "b", "c"] as const
 
-/** The process that joins them. */
-export const fourthProcess = "d"
-
-/** The processes of the next release. */
-export const nextProcesses = ["e", "f", "g"] as const
-
-/** The processes of a release whose work throws. */
-export const brokenProcesses = ["x", "y", "z"] as const
-
 const pollOptions = { timeoutMillis: 90_000, intervalMillis: 20 }
 
 /** Starts the database. The processes that are started later end with the scope too. */
-export const startService = Effect.fnUntraced(function* ({ hasOwnStore = false, program, ...options }: ServiceOptions) {
+export const startService = Effect.fnUntraced(function* ({ program, ...options }: ServiceOptions) {
   const postgres = yield* startPostgres()
   yield* postgres.query(createCounters(options.shards))
-  const store = hasOwnStore ? yield* startPostgres() : undefined
-  const names: ReadonlyArray<string> = [...firstProcesses, fourthProcess, ...nextProcesses, ...brokenProcesses]
+  const names: ReadonlyArray<string> = firstProcesses
   const ports = yield* Effect.promise(() => freePorts(names.length))
   const calls: Array<Request> = []
   const reads: Array<Request> = []
@@ -64,8 +52,6 @@ export const startService = Effect.fnUntraced(function* ({ hasOwnStore = false, 
       ...options,
       self,
       database: postgres.url,
-      store: store?.url,
-      isBroken: brokenProcesses.some((name) => name === self),
       port: ports[names.indexOf(self)] ?? 0
     }
     return [program, JSON.stringify(settings)]
@@ -82,7 +68,7 @@ export const startService = Effect.fnUntraced(function* ({ hasOwnStore = false, 
     (started) => Effect.promise(() => started.close())
   )
   const waits = waitsOf(processes, ready, () => now() < (loads.at(-1) ?? 0) + options.loadMillis + 1000)
-  return { processes, postgres: store ?? postgres, calls, reads, loads, ...waits } satisfies Service
+  return { processes, postgres, calls, reads, loads, ...waits } satisfies Service
 })
 
 const waitsOf = (
@@ -90,13 +76,10 @@ const waitsOf = (
   ready: Set<string>,
   isLoading: () => boolean
 ): Pick<Service, "start" | "atRest"> => ({
-  start: (name, timeoutMillis = pollOptions.timeoutMillis) => {
+  start: (name) => {
     ready.delete(name)
     processes.start(name)
-    return pollUntil(() => (ready.has(name) ? undefined : `${name} is not ready`), {
-      ...pollOptions,
-      timeoutMillis
-    })
+    return pollUntil(() => (ready.has(name) ? undefined : `${name} is not ready`), pollOptions)
   },
   atRest: async ({ isInRollout } = { isInRollout: false }) => {
     const settled = () => processes.settled(isInRollout ? 0 : 0.5)

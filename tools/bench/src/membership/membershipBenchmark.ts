@@ -64,7 +64,7 @@ const chooseScenarios = ({ names, nodes }: MembershipOptions): ReadonlyArray<Sce
   const unknown = names.find((name) => !scenarios.some((scenario) => scenario.name === name))
   if (unknown !== undefined) {
     const known = scenarios.map(({ name }) => name).join(", ")
-    throw new CommandError(`no scenario "${unknown}" of membership; there are core, ${known}`)
+    throw new CommandError(`no scenario "${unknown}" of membership; there are ${known}`)
   }
   if (nodes !== undefined && nodes < 4) throw new CommandError(`--nodes must be at least 4, not ${nodes}`)
   return scenarios.filter(({ name }) => names.length === 0 || names.includes(name))

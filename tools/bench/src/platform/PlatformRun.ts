@@ -1,7 +1,7 @@
 /** What one run of the platform has cost, and how that is shown and judged. */
 import { markdownTable } from "@coterie/tools-trials/harness/table"
 
-import { overReplicaShare } from "../harness/targets.ts"
+import { overReplicaShare } from "../harness/overReplicaShare.ts"
 
 /** What a node has used during a phase. Memory and replicas are those at its end. */
 export interface NodeCost {

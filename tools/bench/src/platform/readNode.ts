@@ -5,7 +5,7 @@ import { promisify } from "node:util"
 
 import type { Machine } from "@coterie/tools-trials/replicas/builtIn/Machine"
 
-import { processTree } from "../failover/processCost.ts"
+import { processTree } from "../harness/processCost.ts"
 import type { NodeCost } from "./PlatformRun.ts"
 
 /** Linux counts processor time in ticks of this length. */

@@ -1,16 +1,9 @@
-/**
- * Shards beside Effect's own cluster: how soon they run elsewhere when a process goes, and what owners cost to find and
- * to keep.
- */
-import { shardOfKey } from "@coterie/rebalancer"
-import { emptyOwnerTable, ownerOf, takeChanges } from "@coterie/rebalancer/-/src/shards/core/ownerTable.ts"
+/** Shards beside Effect's own cluster: how soon they run elsewhere when a process goes. */
 import { CommandError } from "@coterie/tools-trials/harness/CommandError"
 import { percentile } from "@coterie/tools-trials/harness/latencies"
 import { markdownTable } from "@coterie/tools-trials/harness/table"
 import { Effect } from "effect"
 
-import { time } from "../harness/stopwatch.ts"
-import { coordinatorCost } from "./coordinatorCost.ts"
 import type { Departure } from "./ShardProcesses.ts"
 import { type ShardSystem, shardSystems } from "./systems.ts"
 
@@ -26,11 +19,6 @@ export interface DepartureRow {
 /** What the benchmark measures. */
 export interface ShardsReport {
   readonly departures: ReadonlyArray<DepartureRow>
-  readonly lookupsPerSecond: number
-  /** The limit: lookups of the same keys in a `Map`. */
-  readonly mapLookupsPerSecond: number
-  /** Share of a core in %, by hosts and shards. */
-  readonly costs: ReadonlyArray<{ readonly hosts: number; readonly shards: number; readonly percent: number }>
   readonly broken: ReadonlyArray<string>
 }
 
@@ -76,23 +64,6 @@ const departures = Effect.fnUntraced(function* (system: ShardSystem, shards: num
   return rows
 })
 
-/** From a key to its owner, in the copy that every process has. */
-const lookups = (): Pick<ShardsReport, "lookupsPerSecond" | "mapLookupsPerSecond"> => {
-  const shards = 1024
-  const table = emptyOwnerTable(shards)
-  takeChanges(table, 1, {
-    since: 0,
-    version: 1,
-    owners: [{ node: "a", token: 1, shards: Array.from({ length: shards }, (_, shard) => shard) }]
-  })
-  const keys = Array.from({ length: 1024 }, (_, index) => `room-${index}`)
-  let at = 0
-  const { medianNanos } = time("lookup", () => ownerOf(table, shardOfKey(keys[at++ & 1023] ?? "", shards)))
-  const byKey = new Map(keys.map((key) => [key, "a"]))
-  const plain = time("lookup in a Map", () => byKey.get(keys[at++ & 1023] ?? ""))
-  return { lookupsPerSecond: 1e9 / medianNanos, mapLookupsPerSecond: 1e9 / plain.medianNanos }
-}
-
 interface ShardsOptions {
   readonly rounds: number
   /** The numbers of shards to measure. */
@@ -109,11 +80,6 @@ export const shardsBenchmark = async (
   const known = shardSystems.map(({ id }) => id)
   if (systems.some((id) => !known.includes(id))) throw new CommandError(`--system must be one of ${known.join(", ")}`)
   const chosen = shardSystems.filter(({ id }) => systems.length === 0 || systems.includes(id))
-  const rates = lookups()
-  const costs = [
-    { hosts: 10, shards: 10_000 },
-    { hosts: 100, shards: 100_000 }
-  ].map(({ hosts, shards }) => ({ hosts, shards, percent: coordinatorCost(hosts, shards) }))
   const rows: Array<DepartureRow> = []
   for (const shards of sizes) {
     for (const system of chosen) {
@@ -123,8 +89,7 @@ export const shardsBenchmark = async (
       rows.push(...found)
     }
   }
-  const report = { departures: rows, ...rates, costs }
-  return { ...report, broken: [...rows.flatMap(lateDeparture), ...highCosts(report)] }
+  return { departures: rows, broken: rows.flatMap(lateDeparture) }
 }
 
 /** The default lease, with which the hosts run. */
@@ -139,30 +104,8 @@ const lateDeparture = ({ medianMillis, shards, system, what }: DepartureRow): Re
     : [`${what} with ${shards} shards took ${leases.toFixed(2)} leases; the target is ${leasesMax}`]
 }
 
-const highCosts = ({
-  costs: [small, large],
-  lookupsPerSecond,
-  mapLookupsPerSecond
-}: Omit<ShardsReport, "broken">): ReadonlyArray<string> =>
-  [
-    { what: "a lookup costs", than: "one in a Map", ratio: mapLookupsPerSecond / lookupsPerSecond, most: 5 },
-    {
-      what: "a coordinator of ten times the hosts and shards costs",
-      than: "the smaller one",
-      ratio: (large?.percent ?? 0) / (small?.percent ?? 0),
-      most: 20
-    }
-  ]
-    .filter(({ most, ratio }) => ratio > most)
-    .map(({ most, ratio, than, what }) => `${what} ${ratio.toFixed(1)} times as much as ${than}; the target is ${most}`)
-
 /** The report for people. */
-export const shardsTables = ({
-  costs,
-  departures: rows,
-  lookupsPerSecond,
-  mapLookupsPerSecond
-}: ShardsReport): ReadonlyArray<string> => [
+export const shardsTables = ({ departures: rows }: ShardsReport): ReadonlyArray<string> => [
   markdownTable(
     ["every shard runs elsewhere after", "system", "shards", "median", "longest"],
     rows.map(({ longestMillis, medianMillis, shards, system, what }) => [
@@ -172,16 +115,5 @@ export const shardsTables = ({
       `${(medianMillis / 1000).toFixed(2)} s`,
       `${(longestMillis / 1000).toFixed(2)} s`
     ])
-  ),
-  markdownTable(
-    ["what", "figure"],
-    [
-      ["lookups of a key's owner per second", Math.round(lookupsPerSecond).toLocaleString("en")],
-      ["lookups in a `Map` per second", Math.round(mapLookupsPerSecond).toLocaleString("en")],
-      ...costs.map(({ hosts, percent, shards }) => [
-        `coordinator at rest, ${hosts} hosts and ${shards.toLocaleString("en")} shards`,
-        `${percent.toFixed(3)} % of a core`
-      ])
-    ]
   )
 ]

@@ -1,5 +1,5 @@
 /**
- * What every system in the benchmark of streams does: one process writes to rooms, and each other process reads all of
+ * What every system in the comparison of streams does: one process writes to rooms, and each other process reads all of
  * them.
  */
 
@@ -18,7 +18,7 @@ export const rooms = Array.from({ length: 20 }, (_, index) => `room-${index}`)
 export interface Place {
   readonly port: number
   readonly folder: string
-  /** URL of PostgreSQL or Redis. */
+  /** URL of PostgreSQL. */
   readonly server: string
 }
 

@@ -1,7 +1,7 @@
 /** The writer or a reader of a system, as a process. It says `ready`, and then answers each `Order` of its parent. */
-import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises"
+import { setImmediate as nextTurn } from "node:timers/promises"
 
-import { percentile } from "@coterie/tools-trials/harness/latencies"
+import { pollUntil } from "@coterie/tools-engines"
 import { drawFrom } from "@coterie/tools-trials/harness/randomNumbers"
 
 import { drawText } from "../harness/drawText.ts"
@@ -15,17 +15,9 @@ export interface EndSettings {
   readonly place: Place
 }
 
-/** What a reader got of one `Write`. */
-export interface Received {
-  readonly millis: number
-  readonly p99Millis: number
-}
-
 /** The messages to write. */
 export interface Round {
   readonly messages: number
-  /** By default, the writer goes as fast as it can. */
-  readonly perSecond?: number
   /** Draws the texts. */
   readonly seed?: number
 }
@@ -35,14 +27,14 @@ export type Order =
   /** The writer greets every room. A reader answers whether it has been greeted in all. */
   | { readonly _tag: "Greet" }
   | ({ readonly _tag: "Write" } & Round)
-  /** Answers `Received`. */
+  /** Answers with the ms from the first write to the last read. */
   | { readonly _tag: "Await"; readonly messages: number }
 
 const { place, role, system: name } = JSON.parse(process.argv[2] ?? "{}") as EndSettings
 const { system } = await streamSystems[name]()
 
 const greeted = new Set<string>()
-let latencies: Array<number> = []
+let count = 0
 let firstSentAt = Infinity
 let lastReadAt = 0
 
@@ -50,36 +42,34 @@ const onMessage = ({ number, room, sentAt }: Message): void => {
   if (number < 0) return void greeted.add(room)
   firstSentAt = Math.min(firstSentAt, sentAt)
   lastReadAt = now()
-  latencies.push(lastReadAt - sentAt)
+  count++
 }
 
 const publish = role === "writer" ? await system.write(place) : undefined
 if (role === "reader") await system.read(place, onMessage)
 
-const write = async ({ messages, perSecond, seed = 1 }: Round): Promise<true> => {
+const write = async ({ messages, seed = 1 }: Round): Promise<true> => {
   const draw = drawFrom(seed)
   const texts = Array.from({ length: messages }, () => drawText(draw, 24))
-  const began = now()
   for (let number = 0; number < messages;) {
-    const due = perSecond === undefined ? number + 100 : ((now() - began) * perSecond) / 1000
+    const due = number + 100
     for (; number < Math.min(due, messages); number++)
       publish?.({ room: rooms[number % rooms.length] ?? "", number, sentAt: now(), text: texts[number] ?? "" })
-    await (perSecond === undefined ? nextTurn() : sleep(1))
+    await nextTurn()
   }
   return true
 }
 
-const received = async (messages: number): Promise<Received> => {
-  const deadline = now() + 60_000
-  while (latencies.length < messages && now() < deadline) await sleep(20)
-  if (latencies.length !== messages) throw new Error(`${name}: ${latencies.length} of ${messages} messages arrived`)
-  const found = { millis: lastReadAt - firstSentAt, p99Millis: percentile(latencies, 0.99) }
-  latencies = []
+const received = async (messages: number): Promise<number> => {
+  const missing = () => (count === messages ? undefined : `${name}: ${count} of ${messages} messages arrived`)
+  await pollUntil(missing, { timeoutMillis: 60_000, intervalMillis: 20 })
+  const found = lastReadAt - firstSentAt
+  count = 0
   firstSentAt = Infinity
   return found
 }
 
-const obey = async (order: Order): Promise<boolean | Received> => {
+const obey = async (order: Order): Promise<boolean | number> => {
   if (order._tag === "Write") return write(order)
   if (order._tag === "Await") return received(order.messages)
   for (const room of rooms) publish?.({ room, number: -1, sentAt: 0, text: "" })

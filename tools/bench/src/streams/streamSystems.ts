@@ -4,7 +4,6 @@
 export const streamSystems = {
   "Coterie, sealed": () => import("./systems/coterie.ts"),
   "Coterie, entities": () => import("./systems/entities.ts"),
-  "Socket.IO with Redis": () => import("./systems/socketIo.ts"),
   "Effect Cluster": () => import("./systems/effectCluster.ts"),
   "direct WebSocket": () => import("./systems/webSocket.ts")
 }

@@ -39,8 +39,6 @@ export interface ReadsEngine {
   readonly ownBounds: Readonly<Record<string, ReadWords>>
   /** What docs/developers/reads.md has programs send to HAProxy. */
   readonly behindProxy: ReadWords
-  /** How many times as fast as strong reads the gate must be. */
-  readonly speedUpMin: number
 }
 
 /** The plain local read. */
@@ -113,8 +111,7 @@ const rqlite: ReadsEngine = {
     return results[0]?.values?.[0]?.[0] ?? 0
   },
   ownBounds: { "freshness=2s": { ...local, level: "none&freshness=2s" }, freshness_strict: strictFreshness },
-  behindProxy: strictFreshness,
-  speedUpMin: 10
+  behindProxy: strictFreshness
 }
 
 const key = btoa("trial")
@@ -151,8 +148,7 @@ const etcd: ReadsEngine = {
     return Number(kvs?.[0]?.mod_revision ?? 0)
   },
   ownBounds: {},
-  behindProxy: local,
-  speedUpMin: 50
+  behindProxy: local
 }
 
 /** The engines that have bounded reads. */

@@ -1,7 +1,6 @@
 /** What a trial of reads found, the promises that it must keep, and its tables. */
 import { markdownTable } from "../harness/table.ts"
 import type { Verdict } from "./judge.ts"
-import type { Speed } from "./speed.ts"
 
 /** Reads that the gate must have served, for "none was too old" to mean something. */
 export const servedMin = 20_000
@@ -31,19 +30,10 @@ export interface ReadsReport {
   }>
   /** Of the gate's reads before the first fault, 0 to 1. */
   readonly calmLocalShare: number
-  readonly speed: Speed
-  readonly speedUpMin: number
 }
 
 /** The promises that the trial broke, one sentence each. */
-export const brokenPromises = ({
-  calmLocalShare,
-  engine,
-  outlasted,
-  speed,
-  speedUpMin,
-  ways
-}: ReadsReport): ReadonlyArray<string> => {
+export const brokenPromises = ({ calmLocalShare, outlasted, ways }: ReadsReport): ReadonlyArray<string> => {
   const promised = ways.filter(({ isPromised }) => isPromised)
   const checks: ReadonlyArray<readonly [boolean, string]> = [
     ...promised.flatMap(({ name, olderThanClaimed, served, tooOld }) => [
@@ -60,10 +50,7 @@ export const brokenPromises = ({
     ),
     [(ways[0]?.served ?? 0) >= servedMin, `the gate served fewer than ${servedMin} reads`],
     [ways.some(({ isPromised, tooOld }) => !isPromised && tooOld > 0), "the faults made no read too old"],
-    [calmLocalShare >= 0.99, "in calm, less than 99 % of the reads were local"],
-    [speed.strongRequest >= speedUpMin * speed.gatedRequest, `three reads were not ${speedUpMin} times as fast`],
-    [speed.cachedRequest < speed.plainRead / 5, "three reads from the cache took a fifth of a local read or more"],
-    [engine !== "etcd" || speed.gatedRead < 1.1 * speed.plainRead, "the gate added a tenth or more to a local read"]
+    [calmLocalShare >= 0.99, "in calm, less than 99 % of the reads were local"]
   ]
   return checks.flatMap(([holds, sentence]) => (holds ? [] : [sentence]))
 }
@@ -71,23 +58,8 @@ export const brokenPromises = ({
 const seconds = (millis: number): string => `${(millis / 1000).toFixed(1)} s`
 const millis = (value: number): string => `${Number(value.toPrecision(3))} ms`
 
-/** The times of reads in calm. */
-export const describeSpeed = (speed: Speed): string =>
-  [
-    `Three reads: strong ${millis(speed.strongRequest)}, gate ${millis(speed.gatedRequest)} (${Math.floor(speed.strongRequest / speed.gatedRequest)} times as fast), cache ${millis(speed.cachedRequest)}.`,
-    `One read: plain ${millis(speed.plainRead)}, gate ${millis(speed.gatedRead)}. Among 32 at once: plain ${millis(speed.plainReadInBatch)}, gate ${millis(speed.gatedReadInBatch)} each.`
-  ].join("\n")
-
 /** The report as Markdown. */
-export const describeReport = ({
-  calmLocalShare,
-  engine,
-  faults,
-  outlasted,
-  speed,
-  ways,
-  writes
-}: ReadsReport): string =>
+export const describeReport = ({ calmLocalShare, engine, faults, outlasted, ways, writes }: ReadsReport): string =>
   [
     markdownTable(
       [engine, "bound", "asked", "served", "too old", "oldest"],
@@ -111,6 +83,5 @@ export const describeReport = ({
     "",
     `${writes} writes. In calm, ${(100 * calmLocalShare).toFixed(2)} % of the gate's reads were local.`,
     `Oldest plain local read: ${faults.map(({ name, plainWorstMillis }) => `${name} ${seconds(plainWorstMillis)}`).join(", ")}.`,
-    describeSpeed(speed),
     ""
   ].join("\n")

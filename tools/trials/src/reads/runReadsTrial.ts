@@ -12,8 +12,7 @@ import type { ReadsEngine } from "./engines.ts"
 import { far, faultsOn } from "./faults.ts"
 import { judge } from "./judge.ts"
 import { keepReading, makeReaders, type Reader } from "./readers.ts"
-import { delayedMillis, describeSpeed, type ReadsReport, servedMin } from "./report.ts"
-import { measureSpeed } from "./speed.ts"
+import { delayedMillis, type ReadsReport, servedMin } from "./report.ts"
 
 const say = (line: string) => Effect.sync(() => console.error(line))
 
@@ -35,9 +34,6 @@ export const runReadsTrial = Effect.fnUntraced(function* (engine: ReadsEngine) {
   const recovered = Effect.all([lead(0), untilLocal(gate), Effect.sleep("3 seconds")])
   yield* recovered
 
-  yield* say(`${engine.name}: timing reads`)
-  const speed = yield* Effect.promise(() => measureSpeed(engine, reads, farNode.url))
-  yield* say(describeSpeed(speed))
   const faults: Array<Period> = []
   const calmLocalShare = yield* Effect.gen(function* () {
     yield* Effect.forEach(readers, keepReading)
@@ -62,9 +58,7 @@ export const runReadsTrial = Effect.fnUntraced(function* (engine: ReadsEngine) {
   return {
     engine: engine.name,
     ...judgeReaders(readers, writes, faults),
-    calmLocalShare,
-    speed,
-    speedUpMin: engine.speedUpMin
+    calmLocalShare
   } satisfies ReadsReport
 })
 

@@ -13,9 +13,7 @@ export interface TrialCommand {
   readonly json: boolean
   readonly trial:
     | { readonly _tag: "Balance"; readonly scenarios: ReadonlyArray<Scenario> }
-    | { readonly _tag: "ScaleOut" }
     | { readonly _tag: "Chaos"; readonly seeds: ReadonlyArray<number>; readonly jobs: number }
-    | { readonly _tag: "Hosts" }
 }
 
 /** Reads the arguments; throws a sentence on what is wrong with them. */
@@ -45,17 +43,10 @@ export const readTrialCommand = (args: ReadonlyArray<string>): TrialCommand => {
     }
   }
   if (seed !== undefined) throw new CommandError("--seed needs --scenario chaos")
-  if (names.join() === "hosts") return { server, json, trial: { _tag: "Hosts" } }
-  if (names.includes("scale-out")) {
-    if (names.length > 1) throw new CommandError("the scenario scale-out runs alone; leave the others out")
-    return { server, json, trial: { _tag: "ScaleOut" } }
-  }
   const known = scenarios.map(({ name }) => name)
   const unknown = names.find((name) => !known.includes(name))
   if (unknown !== undefined)
-    throw new CommandError(
-      `no scenario "${unknown}"; there are ${[...known, "scale-out", "hosts", "chaos"].join("; ")}`
-    )
+    throw new CommandError(`no scenario "${unknown}"; there are ${[...known, "chaos"].join("; ")}`)
   return {
     server,
     json,

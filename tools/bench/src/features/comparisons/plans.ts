@@ -5,7 +5,7 @@ import { type ClusterSnapshot, Planner, planShards } from "@coterie/rebalancer"
 import { drawFrom } from "@coterie/tools-trials/harness/randomNumbers"
 import { Context, Effect, Layer } from "effect"
 
-import { opponents } from "../../planner/opponents.ts"
+import { byScore } from "../../planner/byScore.ts"
 import { skewedCluster } from "../../planner/skewedCluster.ts"
 import type { Feature, Input, Sample } from "../Comparison.ts"
 import { timeOften } from "../timing.ts"
@@ -38,9 +38,7 @@ export const feature: Feature = Effect.gen(function* () {
       },
       peer: {
         name: "one pass of a rule with one score for each node",
-        sample: planWith((snapshot) =>
-          Effect.sync(() => opponents["one score for each node"]?.(snapshot, maxMoves) ?? [])
-        )
+        sample: planWith((snapshot) => Effect.sync(() => byScore(snapshot, maxMoves)))
       }
     }
   }

@@ -10,7 +10,7 @@ const start = (system: SystemName) =>
     startSystem(system),
     (measure): Sample =>
       ({ seed, size }) =>
-        Effect.map(measure({ messages: size, seed }), ({ perSecond }) => (1e6 * size) / perSecond)
+        measure({ messages: size, seed })
   )
 
 export const feature: Feature = Effect.gen(function* () {

@@ -3,14 +3,14 @@ import { LocalityOptions } from "@coterie/locality"
 import { type NatsCluster, startNatsCluster } from "@coterie/tools-engines"
 import { Duration, Effect, Schedule } from "effect"
 
-import { cpuMillisOf } from "../../failover/processCost.ts"
-import { overReplicaShare } from "../../harness/targets.ts"
+import { overReplicaShare } from "../../harness/overReplicaShare.ts"
+import { cpuMillisOf } from "../../harness/processCost.ts"
 import type { Axis, AxisRun, Phase } from "../Axis.ts"
 import { type Agent, createStreams, freshMillis, metricOf, startAgents, stepDownSeconds, until } from "./natsFleet.ts"
 
 const requestsPerSecondMax = 10
 
-/** With fewer streams, an agent's cost at rest is mostly its fixed cost, which `bench -- rest` judges. */
+/** With fewer streams, an agent's cost at rest is mostly its fixed cost. */
 const judgedStreamsMin = 300
 
 /** The agents run with these defaults. */

@@ -17,7 +17,6 @@ const row = (scenario: ScenarioName, changes: Partial<DeployRow> = {}): DeployRo
   reads: figures(),
   loads: 0,
   movesPerShard: 0,
-  brokenProcesses: 0,
   seconds: 20,
   stuck: undefined,
   ...changes
@@ -28,45 +27,30 @@ describe("missedGoals", () => {
   it("accepts a run at the edge of every goal, whatever the other systems do", () => {
     const rows = [
       row("rolling-restart", { loads: 60 }),
-      row("store-outage", { calls: figures({ failed: 900, longestWaitMillis: 15_000 }) }),
       row("kill", { calls: figures({ failed: 100, longestWaitMillis: 9249 }) }),
-      row("fourth-process"),
       row("rolling-restart", { system: "no-state", calls: figures({ failed: 83 }) }),
       yardstick
     ]
-    assert.isEmpty(missedGoals(rows, { bounded: 500, plain: 10_000 }))
+    assert.isEmpty(missedGoals(rows))
   })
 
   it.each([
     [row("rolling-restart", { calls: figures({ failed: 1 }) }), "1 of 1000 calls failed"],
     [row("rolling-restart", { calls: figures({ longestWaitMillis: 500 }) }), "a call waited 500 ms"],
     [row("rolling-restart", { calls: figures({ count: 0 }) }), "only 0 calls"],
-    [row("store-outage", { loads: 1 }), "1 loads"],
-    [row("store-outage", { stuck: "shards are loading" }), "did not come to rest"],
+    [row("kill", { stuck: "shards are loading" }), "did not come to rest"],
     [row("kill", { calls: figures({ longestWaitMillis: 9250 }) }), "a call waited 9250 ms"],
     [row("kill", { reads: figures({ failed: 1 }) }), "1 of 1000 bounded reads failed"],
     [row("kill", { reads: figures({ longestWaitMillis: 4000 }) }), "a bounded read waited 4000 ms"],
-    [row("kill", { reads: figures({ count: 0 }) }), "only 0 bounded reads"],
-    [row("fourth-process", { calls: figures({ failed: 1 }) }), "1 of 1000 calls failed"],
-    [row("long-outage", { calls: figures({ failed: 1 }) }), "1 of 1000 calls failed"],
-    [row("new-first", { system: "no-state", movesPerShard: 1.31 }), "1.31 moves a shard"],
-    [row("broken-release", { system: "no-state", brokenProcesses: 2 }), "started 2 processes"],
-    [row("broken-release", { brokenProcesses: 2 }), "started 2 processes"],
-    [row("broken-release", { brokenProcesses: 1, calls: figures({ failed: 11 }) }), "11 of 1000 calls failed"]
+    [row("kill", { reads: figures({ count: 0 }) }), "only 0 bounded reads"]
   ])("finds a missed goal: %$, $1", (missed, sentence) => {
-    const found = missedGoals([missed, yardstick], undefined)
+    const found = missedGoals([missed, yardstick])
     assert.lengthOf(found, 1)
     assert.include(found[0], sentence)
   })
 
   it("does not accept a failover that it cannot compare", () => {
-    assert.lengthOf(missedGoals([row("kill")], undefined), 1)
-    assert.lengthOf(missedGoals([row("kill"), { ...yardstick, stuck: "a is not ready" }], undefined), 1)
-  })
-
-  it("finds local reads that are too slow", () => {
-    assert.deepStrictEqual(missedGoals([], { bounded: 4_900_000, plain: 1e8 }), [
-      "local reads reach 4.9 % of the rate of a Map; the goal is 5 %"
-    ])
+    assert.lengthOf(missedGoals([row("kill")]), 1)
+    assert.lengthOf(missedGoals([row("kill"), { ...yardstick, stuck: "a is not ready" }]), 1)
   })
 })

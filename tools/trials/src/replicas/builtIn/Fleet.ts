@@ -18,8 +18,7 @@ import type {
   Healing,
   History,
   LargeMove,
-  Noise,
-  Usage
+  Noise
 } from "./core/judge.ts"
 import { diskKindOf, type Fault, isUnattended } from "./core/planSteps.ts"
 import { Machine, type Running } from "./Machine.ts"
@@ -62,7 +61,6 @@ export class Fleet {
   readonly healings: Array<Healing> = []
   readonly backups: Array<BackupReading> = []
   readonly noises: Array<Noise> = []
-  readonly usages: Array<Usage> = []
   /** How often the status was ok, and the machines kept its promises. */
   trueStatuses: number = 0
   /** The groups for whose endpoints a client keeps asking each agent. */
@@ -80,7 +78,7 @@ export class Fleet {
     this.timeline = timeline
     this.engine = { ...this.site.engine, command: async (url) => this.seen.get(url)?.command ?? [] }
     // One slow repair must not end a long run.
-    this.#patienceMs = (job.plan.minutes === undefined ? 120_000 : 300_000) + 300 * job.plan.megabytes
+    this.#patienceMs = 120_000 + 300 * job.plan.megabytes
     this.#job = job
     while (this.machines.length < (job.plan.hasThreeMachines === true ? 3 : 5)) this.#addMachine(agentVoters)
     setInterval(() => this.#observe(), 500)
@@ -294,7 +292,7 @@ export class Fleet {
   /** Stops all clients. */
   async finish(unsettled: string | undefined): Promise<History> {
     await Promise.all([...this.groups.values()].map((group) => this.release(group)))
-    const { backups, endings, healings, largeMoves, noises, restarts, usages } = this
+    const { backups, endings, healings, largeMoves, noises, restarts } = this
     const groups = this.#finished
     const outages = this.#outages
     const directions = this.#directions
@@ -312,7 +310,6 @@ export class Fleet {
       healings,
       backups,
       noises,
-      usages,
       trueStatuses: this.trueStatuses
     }
   }

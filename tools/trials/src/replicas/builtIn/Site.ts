@@ -63,8 +63,8 @@ const frequentSnapshots: Record<EngineName, ReadonlyArray<string>> = {
 }
 
 /** The host syncs a replica at each backup, which would hide what a power cut does to the engine's own snapshots. */
-const backupTimesOf = ({ hasPowerCuts, minutes }: Plan) =>
-  hasPowerCuts === true ? { every: "12h", keep: "3d" } : { every: minutes === undefined ? "15s" : "1m", keep: "5m" }
+const backupTimesOf = ({ hasPowerCuts }: Plan) =>
+  hasPowerCuts === true ? { every: "12h", keep: "3d" } : { every: "15s", keep: "5m" }
 
 /** The host points them at its copies of the certificates, and at a file with the group's CA. */
 const rewrittenFlags = /^(-http-ca-cert|--trusted-ca-file)=|\/node\.(pem|key)$/

@@ -47,16 +47,11 @@ const accidents: Record<AccidentKind, Accident> = {
 const machinesMin = 4
 
 /** A death takes the first machines first, and a hung agent is one that votes. */
-const candidatesFor = async (
-  kind: AccidentKind,
-  fleet: Fleet,
-  spared: ReadonlyArray<Machine>
-): Promise<ReadonlyArray<Machine>> => {
-  const exposed = fleet.machinesOn.filter((machine) => !spared.includes(machine))
-  const among = (ids: ReadonlyArray<string>) => exposed.filter(({ id }) => ids.includes(id))
+const candidatesFor = async (kind: AccidentKind, fleet: Fleet): Promise<ReadonlyArray<Machine>> => {
+  const among = (ids: ReadonlyArray<string>) => fleet.machinesOn.filter(({ id }) => ids.includes(id))
   if (kind === "hungAgent") return among(await fleet.currentVoters())
   if (kind === "death" && among(agentVoters).length > 0) return among(agentVoters)
-  return exposed.filter((machine) => fleet.soundMachines.includes(machine) && machine.replicas.length > 0)
+  return fleet.machinesOn.filter((machine) => fleet.soundMachines.includes(machine) && machine.replicas.length > 0)
 }
 
 /** Undefined once every agent names the same voters, as many as at first, and all of them respond. */
@@ -68,20 +63,9 @@ export const lackOfVotes = async (fleet: Fleet): Promise<string | undefined> => 
     : `they name the voters ${[...new Set(lists.map(String))].join(" and ")}`
 }
 
-/** Retires the machines that are dead or have lost their disks, which would otherwise pile up in a long run. */
-export const retireBroken = async (fleet: Fleet): Promise<void> => {
-  for (const machine of fleet.machines.filter((one) => !fleet.soundMachines.includes(one))) await fleet.retire(machine)
-  await fleet.until("a retired machine kept its vote", () => lackOfVotes(fleet))
-}
-
 /** Resolves once every group and the agents have all their voters again. */
-export const suffer = async (
-  fleet: Fleet,
-  kind: AccidentKind,
-  choice: number,
-  spared: ReadonlyArray<Machine> = []
-): Promise<void> => {
-  const machine = itemOf(await candidatesFor(kind, fleet, spared), choice)
+export const suffer = async (fleet: Fleet, kind: AccidentKind, choice: number): Promise<void> => {
+  const machine = itemOf(await candidatesFor(kind, fleet), choice)
   fleet.timeline.note(`${kind} at ${machine.id}`)
   const startMs = fleet.timeline.now()
   const repair = await accidents[kind](fleet, machine)

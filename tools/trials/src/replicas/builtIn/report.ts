@@ -2,7 +2,7 @@
 import type { SeedResult } from "../../harness/runPlans.ts"
 import { markdownTable } from "../../harness/table.ts"
 import { describeVerdict, seconds, seedCells } from "../report.ts"
-import type { Healing, History, Noise, Usage } from "./core/judge.ts"
+import type { Healing, History, Noise } from "./core/judge.ts"
 import type { Plan, Step } from "./core/planSteps.ts"
 
 type Result = SeedResult<Plan, History>
@@ -30,8 +30,7 @@ const measurements = ({
   largeMoves,
   noises,
   restarts,
-  trueStatuses,
-  usages
+  trueStatuses
 }: History): ReadonlyArray<string> => [
   ...healings.map(describeHealing),
   ...noises.flatMap(describeNoise),
@@ -44,22 +43,8 @@ const measurements = ({
   ...largeMoves.map(
     ({ longestPauseMs, megabytes, ms, verb }) =>
       `${megabytes} MB ${verb} in ${seconds(ms)}; the longest pause of writes was ${seconds(longestPauseMs)}`
-  ),
-  ...(usages.length === 0 ? [] : usageTable(usages).split("\n"))
-]
-
-/** Each machine after a quarter of the run, and at its end. */
-const usageTable = (usages: ReadonlyArray<Usage>): string => {
-  const columns = [...Map.groupBy(usages, ({ node }) => node).values()].flatMap((own) => {
-    const quarter = Math.floor(own.at(-1)?.minute ?? 0) / 4
-    return [own.find(({ minute }) => minute >= quarter) ?? [], own.slice(-1)].flat()
-  })
-  const labels = new Set(columns.flatMap(({ figures }) => Object.keys(figures)))
-  return markdownTable(
-    ["", ...columns.map(({ minute, node }) => `${node}, ${minute.toFixed(1)} min`)],
-    Array.from(labels, (label) => [label, ...columns.map(({ figures }) => figures[label]?.toLocaleString("en") ?? "")])
   )
-}
+]
 
 /** The seed's verdict, plan and measurements. */
 export const describeBuiltInSeed = (result: Result): string =>

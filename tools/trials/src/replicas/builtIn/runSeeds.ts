@@ -64,7 +64,7 @@ export const runBuiltInSeeds = Effect.fnUntraced(function* (options: TrialOption
       return {
         job: { plan, coterie, folder } satisfies SeedJob,
         variables: installEngine(plan.engine, folder, options),
-        minutes: 15 + plan.megabytes / 50 + (plan.minutes ?? plan.noiseMinutes ?? 0)
+        minutes: 15 + plan.megabytes / 50 + (plan.noiseMinutes ?? 0)
       }
     },
     judge

@@ -19,7 +19,6 @@ import { fillDisks } from "./fullDisks.ts"
 import { startNetwork } from "./Machine.ts"
 import { powerCuts } from "./powerCuts.ts"
 import type { SeedJob } from "./Site.ts"
-import { soak } from "./soak.ts"
 import { createGroup, steps } from "./steps.ts"
 import { witnessTheRest } from "./witness.ts"
 
@@ -62,7 +61,7 @@ const runSeed = async (fleet: Fleet): Promise<History> => {
     if (plan.hasPowerCuts === true) for (let index = 0; index < plan.groups; index++) await create(index)
     else await Promise.all(Array.from({ length: plan.groups }, (_, index) => create(index)))
     await fleet.settle()
-    await (plan.minutes === undefined ? runSteps(fleet) : soak(fleet, job, plan.minutes))
+    await runSteps(fleet)
   } catch (error) {
     await readBackups(fleet, plan)
     unsettled = error instanceof Error ? error.message : String(error)

@@ -35,11 +35,6 @@ const Changes = Schema.Struct({
   )
 })
 
-interface AgentOptions {
-  readonly setup: Setup
-  readonly movesSlots: boolean
-}
-
 interface Agent {
   readonly id: string
   readonly url: string
@@ -51,7 +46,7 @@ interface Agent {
 export const startAgents = Effect.fnUntraced(function* (
   program: string,
   { directory, nodes }: Servers,
-  { movesSlots, setup: { preferredZone, zones } }: AgentOptions
+  { preferredZone, zones }: Setup
 ): Effect.fn.Return<Agents, never, Scope.Scope> {
   const launcher = yield* makeLauncher(program, directory)
   const ports = yield* Effect.promise(() => freePorts(2 * agentCount))
@@ -66,7 +61,7 @@ export const startAgents = Effect.fnUntraced(function* (
     const config = configOf(place, {
       node: { zone: zones[server.host], stateFolder: join(directory, "data", "agents") },
       backend: { kind: "valkey", url: `valkey://${server.address}`, ...agentLogin },
-      rebalancer: movesSlots ? { mode: "act", interval: "1s" } : {},
+      rebalancer: { mode: "act", interval: "1s" },
       primaries: { mode: "act", cooldown: "1s", preferredZone }
     })
     return { id: place.id, server, url: `http://${place.ops}`, process: launcher.agent(place.id, config) }

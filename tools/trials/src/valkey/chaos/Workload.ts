@@ -35,9 +35,7 @@ export class Workload {
   readonly #keysByShard: ReadonlyArray<ReadonlyArray<Key>>
   readonly #client: SlotClient
   readonly #writers: ReadonlyArray<Promise<void>>
-  /** When each write that is under way began. */
-  readonly #underWay = new Set<{ readonly since: number }>()
-  #longestWait = 0
+  #underWay = 0
   #refused = 0
   #lacking = 0
   #isResting = false
@@ -68,16 +66,9 @@ export class Workload {
   /** Runs the work while no write is under way. */
   async whileResting(work: () => Promise<void>): Promise<void> {
     this.#isResting = true
-    await until(30_000, () => this.#underWay.size === 0)
+    await until(30_000, () => this.#underWay === 0)
     await work()
     this.#isResting = false
-  }
-
-  /** The longest time in ms that a write has taken since the last call, with its retries, or is still taking. */
-  takeLongestWait(): number {
-    const longest = Math.max(this.#longestWait, ...[...this.#underWay].map(({ since }) => performance.now() - since))
-    this.#longestWait = 0
-    return longest
   }
 
   /** Ends the writers, and compares every key with what they were told. */
@@ -110,13 +101,11 @@ export class Workload {
     for (; !this.#isStopped; await pause(writePauseMillis)) {
       if (this.#isResting) continue
       const key = nextKey()
-      const write = { since: performance.now() }
-      this.#underWay.add(write)
+      this.#underWay++
       const outcome = await (callsFunction
         ? this.#client.write(key.slot, "FCALL", counterFunction, "1", key.name)
         : this.#client.write(key.slot, "BITFIELD", key.name, "INCRBY", "u32", "0", "1"))
-      this.#underWay.delete(write)
-      this.#longestWait = Math.max(this.#longestWait, performance.now() - write.since)
+      this.#underWay--
       if (outcome !== "unknown") key.acknowledged += 1
     }
   }

@@ -60,7 +60,7 @@ const run = Effect.fnUntraced(function* (program: string, server: Server, seed: 
         observer,
         workload,
         timeline,
-        agents: yield* startAgents(program, servers, { setup, movesSlots: true })
+        agents: yield* startAgents(program, servers, setup)
       },
       setup
     )

@@ -93,17 +93,6 @@ export interface Noise {
   readonly servedMs?: number
 }
 
-/** What a machine that stays up uses after a round of a long run. */
-export interface Usage {
-  readonly node: string
-  readonly minute: number
-  readonly pids: Record<"agent" | "forwarder", number | undefined>
-  /** By their labels in the report. */
-  readonly figures: Record<string, number>
-  /** The age of the machine's newest backup of each of its replicas. */
-  readonly backupAges: ReadonlyArray<{ readonly replica: string; readonly ms: number }>
-}
-
 /** What happened in a seed. `unsettled` also tells of a process that a deletion has left behind. */
 export interface History extends MovesHistory {
   readonly directions: ReadonlyArray<Direction>
@@ -113,7 +102,6 @@ export interface History extends MovesHistory {
   readonly healings: ReadonlyArray<Healing>
   readonly backups: ReadonlyArray<BackupReading>
   readonly noises: ReadonlyArray<Noise>
-  readonly usages: ReadonlyArray<Usage>
   readonly trueStatuses: number
 }
 
@@ -139,22 +127,6 @@ const brokenInRestart = ({ after, before, failures, writes }: AgentRestart): Rea
   ...(failures.length > 0 ? [`${failures.length} writes failed during the restart of the agents: ${failures[0]}`] : []),
   ...(writes === 0 ? ["no write was acknowledged during the restart of the agents"] : [])
 ]
-
-/** A backup is due every minute, and one that an accident fails is repeated within another. */
-const backupAgeMaxMs = 130_000
-
-const brokenInRound = (now: Usage, index: number, all: ReadonlyArray<Usage>): ReadonlyArray<string> => {
-  const before = all.slice(0, index).findLast(({ node }) => node === now.node)
-  if (before === undefined) return []
-  return [
-    ...(["agent", "forwarder"] as const)
-      .filter((program) => before.pids[program] !== undefined && before.pids[program] !== now.pids[program])
-      .map((program) => `the ${program} of ${now.node} had exited`),
-    ...now.backupAges
-      .filter(({ ms, replica }) => ms > backupAgeMaxMs && before.backupAges.some((one) => one.replica === replica))
-      .map(({ replica }) => `the backup of ${replica} was overdue`)
-  ].map((sentence) => `${sentence} after ${Math.round(now.minute)} min`)
-}
 
 const brokenInBackup = ({ damage, lacks, name }: BackupReading): ReadonlyArray<string> => [
   ...(damage === undefined ? [] : [`the backup ${name} is damaged: ${damage}`]),
@@ -191,6 +163,5 @@ export const judge = (history: History): ReadonlyArray<string> => [
   ...history.healings.flatMap(brokenInHealing),
   ...history.restarts.flatMap(brokenInRestart),
   ...history.backups.flatMap(brokenInBackup),
-  ...history.noises.flatMap(falseAlarms),
-  ...history.usages.flatMap(brokenInRound)
+  ...history.noises.flatMap(falseAlarms)
 ]

@@ -129,8 +129,6 @@ export interface Plan {
   /** What the steps `move` and `defragment` first write into their group. */
   readonly megabytes: number
   readonly steps: ReadonlyArray<Step>
-  /** The steps, which are accidents, repeat for this long. */
-  readonly minutes?: number | undefined
   /**
    * Instead of five. As after `coterie init`, one disk holds a machine's state, replicas and backups. No spare is set
    * up.
@@ -158,7 +156,6 @@ export interface Size extends Pick<
   | "isConfined"
   | "isHistory"
   | "megabytes"
-  | "minutes"
   | "noiseMinutes"
 > {
   readonly steps?: ReadonlyArray<StepKind> | undefined
@@ -238,9 +235,9 @@ export const planSteps = (
   if (size.hasTenants === true) return { engine, seed, ...size, steps: planTenants(seed, steps) }
   if (size.hasPowerCuts === true) return { engine, seed, ...size, steps: planPowerCuts(seed, steps) }
   const draw = drawFrom(seed)
-  const { hasThreeMachines = false, minutes } = size
-  const ailments = hasAccidents && minutes === undefined ? (ailmentSeries[seed % ailmentSeries.length] ?? []) : []
-  const series = minutes === undefined ? accidentSeries[seed % accidentSeries.length] : machineAccidents
+  const { hasThreeMachines = false } = size
+  const ailments = hasAccidents ? (ailmentSeries[seed % ailmentSeries.length] ?? []) : []
+  const series = accidentSeries[seed % accidentSeries.length]
   const blocks: Blocks = hasAccidents
     ? (series ?? []).map((kind) => [kind])
     : [["create"], ["grow", "shrink"], ["delete"], ["recover"], ["restartAgents"]]

@@ -19,7 +19,7 @@ export interface ServerPlace {
 }
 
 /** A primary on each host, and then its replica on the next host. */
-export const ringOf = (hosts: number): ReadonlyArray<ServerPlace> =>
+const ringOf = (hosts: number): ReadonlyArray<ServerPlace> =>
   [0, 1].flatMap((copy) => Array.from({ length: hosts }, (_, shard) => ({ shard, host: (shard + copy) % hosts })))
 
 /** What a shard holds at the start. */

@@ -12,8 +12,7 @@ const calm = {
   restarts: [],
   largeMoves: [],
   backups: [],
-  noises: [],
-  usages: []
+  noises: []
 }
 
 it.each([
@@ -74,26 +73,6 @@ describe("after a deletion or a recovery that n1 has confirmed at 2 s", () => {
     assert.deepStrictEqual(verdictOn(node, ...answers), [
       `${node} sent a client to the old replicas of t1 at 3.0 s, though it knew of their end`
     ])
-  })
-})
-
-describe("a machine that stays up in a long run", () => {
-  const before = {
-    node: "n1",
-    minute: 1,
-    pids: { agent: 7, forwarder: 8 },
-    backupAges: [{ replica: "a", ms: 0 }]
-  }
-  const other = { ...before, node: "n2", pids: { agent: 5, forwarder: 6 } }
-
-  it.each([
-    [{}, []],
-    [{ pids: { agent: 9, forwarder: 8 } }, ["the agent of n1 had exited after 4 min"]],
-    [{ pids: { agent: 7 } }, ["the forwarder of n1 had exited after 4 min"]],
-    [{ backupAges: [{ replica: "a", ms: 180_000 }] }, ["the backup of a was overdue after 4 min"]],
-    [{ backupAges: [{ replica: "new", ms: 180_000 }] }, []]
-  ])("with %j gives %j", (change, broken) => {
-    assert.deepStrictEqual(judge({ ...calm, usages: [before, other, { ...before, minute: 4, ...change }] }), broken)
   })
 })
 

@@ -10,8 +10,8 @@ import { failoverTiming } from "@coterie/tools-trials/election/settings"
 import { markdownTable } from "@coterie/tools-trials/harness/table"
 import { Duration, Effect } from "effect"
 
-import { processCost, processTree } from "../failover/processCost.ts"
-import { type ElectionSystem, electionSystems } from "../failover/systems.ts"
+import { processCost, processTree } from "../harness/processCost.ts"
+import { type ElectionSystem, electionSystems } from "./systems.ts"
 
 /** What one system costs; rates are means over its three processes. */
 export interface IdleRow {

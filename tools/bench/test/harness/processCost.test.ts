@@ -4,7 +4,7 @@ import { once } from "node:events"
 import { locateCommand } from "@coterie/tools-engines"
 import { afterAll, assert, describe, it } from "vitest"
 
-import { processCost, processTree } from "../../src/failover/processCost.ts"
+import { processCost, processTree } from "../../src/harness/processCost.ts"
 
 const children: Array<ChildProcess> = []
 
