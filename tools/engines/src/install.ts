@@ -1,7 +1,7 @@
 /**
  * `npm run engines:install`: installs the engines that are missing and says, one line each, what it did. Runs on a bare
- * clone: only `node:` modules are imported, here and in what this imports. `--nightly` adds the programs that only the
- * nightly tests need.
+ * clone: only `node:` modules are imported, here and in what this imports. With `COTERIE_TIER`, whatever stays missing
+ * is a failure. `--runtimes` adds the programs that only that part of the nightly run needs.
  */
 import { dirname } from "node:path"
 
@@ -134,9 +134,9 @@ const outcomes = await Promise.all([
     installCondaPackages(locateCommand("micromamba") ?? "micromamba", fetches)
   )
 ])
-const forNightly = process.argv.includes("--nightly") ? ["buildah", "debootstrap", "wine"] : []
-const lacking = forNightly.filter((name) => locateCommand(name) === undefined)
+const forRuntimes = process.argv.includes("--runtimes") ? ["buildah", "debootstrap", "wine"] : []
+const lacking = forRuntimes.filter((name) => locateCommand(name) === undefined)
 outcomes.push(await perform(lacking, "installing Debian packages", () => installDebianPackages(lacking)))
 const complete = steps.map(report).every(Boolean)
-const required = process.env["COTERIE_REQUIRE_ENGINES"] === "1"
+const required = (process.env["COTERIE_TIER"] ?? "") !== ""
 process.exitCode = outcomes.every(Boolean) && (complete || !required) ? 0 : 1

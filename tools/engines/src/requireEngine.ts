@@ -1,7 +1,7 @@
 /**
  * Gates for suites that need something the machine may lack. Missing: one loud line and `available: false`, for
- * `describe.skipIf`. With `COTERIE_REQUIRE_ENGINES=1` a missing thing throws, so that the suite's file fails. Unit
- * tests have `COTERIE_REQUIRE_ENGINES=never`, with which every gate throws.
+ * `describe.skipIf`. In the gate and the nightly run a missing thing throws, so that the suite's file fails. In `npm
+ * test`, which needs no engine, every request throws.
  */
 import { spawnSync } from "node:child_process"
 
@@ -105,14 +105,11 @@ const missingForNamespaces = (): string | undefined => {
 }
 
 const gate = (missing: string | undefined, suite: string): Gate => {
-  if (process.env["COTERIE_REQUIRE_ENGINES"] === "never") {
-    throw new Error(`a unit test imports the suite "${suite}", which belongs in an integration test`)
-  }
+  const tier = process.env["COTERIE_TIER"] ?? ""
+  if (tier === "quick") throw new Error(`a quick test imports the suite "${suite}", which belongs in an e2e test`)
   if (missing === undefined) return { available: true }
   const line = `${missing}: suite "${suite}"`
-  if (process.env["COTERIE_REQUIRE_ENGINES"] === "1") {
-    throw new Error(`${line} must run (COTERIE_REQUIRE_ENGINES=1); run npm run engines:install`)
-  }
+  if (tier !== "") throw new Error(`${line} must run in the tier ${tier}; run npm run engines:install`)
   console.error(`${line} skipped; run npm run engines:install`)
   return { available: false }
 }

@@ -34,7 +34,7 @@ const folder = ".cache/test-reports"
 
 export const writeReport = (name: string, report: TestReport): void => {
   mkdirSync(folder, { recursive: true })
-  writeFileSync(join(folder, `${name}.json`), JSON.stringify(report))
+  writeFileSync(join(folder, `${name.replaceAll(/\W+/g, "-").slice(0, 100)}.json`), JSON.stringify(report))
 }
 
 export const readReports = (): ReadonlyArray<TestReport> =>

@@ -2,11 +2,13 @@
 import type { Reporter, SerializedError, TestCase, TestModule, TestSuite } from "vitest/node"
 
 import { type Failure, type FileReport, writeReport } from "./TestReport.ts"
+import type { Tier } from "./tiers.ts"
 
-/** Writes no report without a name for it. */
-export const makeReporter = (seed: number, name: string | undefined): Reporter => {
+/** Writes a report only in a tier. It is named after the runner's arguments, since CI starts several runners. */
+export const makeReporter = (seed: number, tier: Tier | undefined): Reporter => {
+  const name = [tier, ...process.argv.slice(3)].join(" ")
   const write = (files: ReadonlyArray<FileReport>, unhandled: ReadonlyArray<string>) => {
-    if (name !== undefined) writeReport(name, { seed, files, unhandled })
+    if (tier !== undefined) writeReport(name, { seed, files, unhandled })
   }
   return {
     onTestRunStart: () => {

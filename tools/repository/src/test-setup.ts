@@ -1,15 +1,12 @@
 /**
  * Runs before each test file. Gives the run's seed to fast-check and to `Math.random`, from which Effect's `Random` and
- * `it.prop` draw. Also measures the file's processor time for the report. With `COTERIE_SPARE_CORES`, the file's hooks
- * and tests wait until so many cores are free.
+ * `it.prop` draw. Also measures the file's processor time for the report.
  */
 import { createHash } from "node:crypto"
 import { existsSync, readFileSync } from "node:fs"
 
 import { configureGlobal } from "fast-check"
-import { afterAll, beforeAll, beforeEach, TestRunner } from "vitest"
-
-import { makeAdmission, thisMachine, waitMillisMax } from "./spareCores.ts"
+import { afterAll, beforeEach, TestRunner } from "vitest"
 
 const seed = Number(process.env["COTERIE_SEED"])
 const { file } = TestRunner.getCurrentSuite()
@@ -43,11 +40,3 @@ const processorSeconds = (): number => {
 
 const before = processorSeconds()
 afterAll(() => void Object.assign(file.meta, { processorSeconds: processorSeconds() - before }))
-
-const spareCores = Number(process.env["COTERIE_SPARE_CORES"] ?? 0)
-if (spareCores > 0) {
-  const admit = makeAdmission(spareCores, thisMachine)
-  // Not at once, so that loading the file fills the time of the first sample.
-  beforeAll(admit, 2 * waitMillisMax)
-  beforeEach(admit, 2 * waitMillisMax)
-}

@@ -1,7 +1,7 @@
 /**
  * Sums up the test runner's reports: the slowest files, each skip with its reason, each failure, the seed, and last `N
- * passed, N failed, N skipped`. An unhandled error counts as a failure; with `COTERIE_REQUIRE_ENGINES=1` so does a skip
- * without a reason. A run without a test fails.
+ * passed, N failed, N skipped`. An unhandled error counts as a failure, and so does a skip without a reason. A run
+ * without a test fails.
  */
 import { readReports } from "./TestReport.ts"
 
@@ -18,10 +18,9 @@ for (const { file, processorSeconds, seconds } of files
   console.log(`${column(seconds)} ${column(processorSeconds)}  ${file}`)
 
 const skips = files.flatMap(({ file, skips }) => skips.map((skip) => ({ file, ...skip })))
-const needsReason = process.env["COTERIE_REQUIRE_ENGINES"] === "1"
-const silent = skips.filter(({ reason = "" }) => needsReason && reason === "")
+const silent = skips.filter(({ reason = "" }) => reason === "")
 const allowed = skips.filter((skip) => !silent.includes(skip))
-for (const [reason, same] of Map.groupBy(allowed, ({ reason = "no reason given" }) => reason)) {
+for (const [reason, same] of Map.groupBy(allowed, ({ reason }) => reason)) {
   console.log(`\nSKIPPED: ${reason}`)
   for (const { file, test } of same) console.log(`  ${file} > ${test}`)
 }
@@ -47,6 +46,6 @@ const failedFiles = files.filter(({ failures }) => failures.length > 0).map(({ f
 if (failedFiles.length > 0) console.log(`\nFiles that failed:\n  ${failedFiles.join("\n  ")}`)
 
 const passed = files.reduce((sum, { passed }) => sum + passed, 0)
-if (reports[0] !== undefined) console.log(`\nCOTERIE_SEED=${reports[0].seed}`)
+for (const seed of new Set(reports.map(({ seed }) => seed))) console.log(`\nCOTERIE_SEED=${seed}`)
 console.log(`${passed} passed, ${failed.length} failed, ${allowed.length} skipped`)
 process.exitCode = passed > 0 && failed.length === 0 ? 0 : 1

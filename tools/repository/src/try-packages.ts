@@ -12,23 +12,9 @@
  * - Every program of the READMEs and of `docs/` on the oldest Node that is supported.
  * - The program `coterie` as `npm install git+...` brings it, on the oldest Node that is supported and on an older one;
  *   `coterie --help` is timed.
- *
- * An argument runs only one of the parts `pack`, `alone` and `together`. Packing rewrites the bundle, but the other two
- * can run at once.
  */
 import { spawnSync } from "node:child_process"
-import {
-  copyFileSync,
-  cpSync,
-  existsSync,
-  globSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  rmSync,
-  symlinkSync,
-  writeFileSync
-} from "node:fs"
+import { copyFileSync, existsSync, globSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { dirname, join } from "node:path"
 
@@ -63,28 +49,15 @@ const manifest = (folder: string): Manifest =>
 
 const oldestNode = (manifest("packages/node-agent").engines?.["node"] ?? "").replace(">=", "")
 
-const packed = join(root, ".cache/packed")
-
-/** Packs all packages, and the repository as npm packs it from git. */
-const pack = (): void => {
-  rmSync(packed, { recursive: true, force: true })
-  mkdirSync(packed, { recursive: true })
+/** Packs all packages, and the repository as npm packs it from git. Returns the files by package name. */
+const pack = (): ReadonlyMap<string, string> => {
   const workspaces = names.flatMap((name) => ["-w", `packages/${name}`])
   const { stdout } = run(
     "npm",
-    ["pack", "--json", "--pack-destination", packed, "--include-workspace-root", ...workspaces],
+    ["pack", "--json", "--pack-destination", home, "--include-workspace-root", ...workspaces],
     root
   )
-  writeFileSync(join(packed, "list.json"), stdout)
-}
-
-/**
- * Copies the files out of the checkout, because the Dockerfile's trial installs beside them. Returns them by package
- * name.
- */
-const fetchPacked = (): ReadonlyMap<string, string> => {
-  cpSync(packed, home, { recursive: true })
-  const list = JSON.parse(readFileSync(join(packed, "list.json"), "utf8")) as
+  const list = JSON.parse(stdout) as
     | ReadonlyArray<{ name: string; filename: string }>
     | Readonly<Record<string, { name: string; filename: string }>>
   return new Map(Object.values(list).map(({ filename, name }) => [name, join(home, filename)]))
@@ -314,16 +287,10 @@ const tryProgram = async (file: string, { supported, unsupported }: Tools): Prom
 }
 
 try {
-  const part = process.argv[2]
-  if (part !== undefined && !["pack", "alone", "together"].includes(part))
-    throw new Error(`the argument must be pack, alone or together, not ${part}`)
-  if (part === undefined || part === "pack") pack()
-  if (part !== "pack") {
-    const files = fetchPacked()
-    const tools = installTools()
-    if (part !== "together") tryAlone(files, tools)
-    if (part !== "alone") await tryTogether(files, tools)
-  }
+  const files = pack()
+  const tools = installTools()
+  tryAlone(files, tools)
+  await tryTogether(files, tools)
 } finally {
   rmSync(home, { recursive: true, force: true })
 }

@@ -1,36 +1,18 @@
-import { execFileSync } from "node:child_process"
-import { mkdtempSync, rmSync, writeFileSync } from "node:fs"
-import { tmpdir } from "node:os"
-import { join } from "node:path"
-
 import { Effect, Random } from "effect"
-import { assert, describe, it, onTestFinished } from "vitest"
+import { assert, describe, it } from "vitest"
 
 import { runSeed } from "../src/runSeed.ts"
 
 describe("the seed of a run", () => {
-  it("is 1 outside git, and then follows the files of the commit", () => {
-    const cwd = mkdtempSync(join(tmpdir(), "coterie-seed-"))
-    onTestFinished(() => rmSync(cwd, { recursive: true }))
-    const git = (...args: ReadonlyArray<string>) =>
-      execFileSync("git", ["-c", "user.name=a", "-c", "user.email=a@example.invalid", ...args], { cwd })
-    const seedAfterCommit = (text: string) => {
-      writeFileSync(join(cwd, "file"), text)
-      git("add", "file")
-      git("commit", "--allow-empty", "--no-gpg-sign", "--message", text)
-      return runSeed(undefined, cwd)
-    }
-    assert.strictEqual(runSeed(undefined, cwd), 1)
-    git("init", "--quiet")
-    const [first, same, other] = ["a", "a", "b"].map(seedAfterCommit)
-    assert.strictEqual(same, first)
-    assert.notStrictEqual(other, first)
+  it("is fixed in npm test and the gate, and fresh at night", () => {
+    assert.deepStrictEqual([runSeed(undefined, "quick"), runSeed("", "gate")], [1, 1])
+    assert.isAbove(new Set(Array.from({ length: 5 }, () => runSeed(undefined, "nightly"))).size, 1)
   })
 
   it("may be chosen", () => {
-    assert.strictEqual(runSeed("0", "."), 0)
+    assert.strictEqual(runSeed("0", "nightly"), 0)
     for (const wrong of ["x", "-1", "1.5", "268435456"])
-      assert.throws(() => runSeed(wrong, "."), /COTERIE_SEED must be a whole number below 268435456/)
+      assert.throws(() => runSeed(wrong, "nightly"), /COTERIE_SEED must be a whole number below 268435456/)
   })
 
   const drawn: Array<ReadonlyArray<number>> = []

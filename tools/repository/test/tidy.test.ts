@@ -143,9 +143,9 @@ describe("repository", () => {
     assert.deepStrictEqual(missing, [])
   })
 
-  it("asks for no engine in a unit test, as CI runs them while it installs the engines", () => {
+  it("asks for no engine in a test that only computes, as CI runs some while it installs the engines", () => {
     const units = files.filter(
-      (path) => /(?<!\.e2e|\.integration)\.test\.ts$/.test(path) && !path.startsWith("tools/engines/")
+      (path) => /(?<!\.e2e|\.nightly)\.test\.ts$/.test(path) && !path.startsWith("tools/engines/")
     )
     assert.deepStrictEqual(
       units.filter((path) => /\brequire(Engine|Versions|Capability|Kubernetes|Psycopg)\(/.test(read(path))),

@@ -27,8 +27,7 @@ const ci = (seed: number, files: Readonly<Record<string, string>>) => {
   const env = {
     PATH: process.env["PATH"],
     COTERIE_SEED: String(seed),
-    COTERIE_REQUIRE_ENGINES: "1",
-    COTERIE_REPORT: "all"
+    COTERIE_TIER: "gate"
   }
   const node = (script: string, ...args: ReadonlyArray<string>) =>
     spawnSync(process.execPath, [join(root, script), ...args], { cwd, env, encoding: "utf8" })
@@ -59,11 +58,11 @@ it("an unhandled rejection is red and named", () => {
     void Promise.reject(new Error("nobody awaits this"))
     await new Promise(setImmediate)
   })`
-  const { lastLine, passes, summary } = ci(8, { "engine.integration": rejects })
+  const { lastLine, passes, summary } = ci(8, { "engine.long": rejects })
   assert.deepStrictEqual([passes, lastLine], [[false, false], "1 passed, 1 failed, 0 skipped"], summary)
   assert.match(
     summary,
-    /UNHANDLED ERROR\nUnhandled Rejection while .*engine.integration.test.ts ran\nError: nobody awaits this/
+    /UNHANDLED ERROR\nUnhandled Rejection while .*engine.long.test.ts ran\nError: nobody awaits this/
   )
 })
 
@@ -71,7 +70,7 @@ it("a skip without a reason, a hook that fails and a worker that dies are red", 
   const { passes, summary } = ci(8, {
     silent: `it.skipIf(true)("hides", () => {})`,
     hook: `describe("suite", () => { beforeAll(() => { throw new Error("no cluster") }); it("waits", () => {}) })`,
-    "dies.integration": `it("dies", () => void process.kill(process.pid, "SIGKILL"))`
+    "dies.sim": `it("dies", () => void process.kill(process.pid, "SIGKILL"))`
   })
   assert.deepStrictEqual(passes, [false, false], summary)
   assert.deepStrictEqual(summary.match(/^SKIPPED.*/gm), [

@@ -1,6 +1,6 @@
 /**
- * What operators decide, as the voters of the real election keep it under faults. `COTERIE_LONG=1` runs twenty times
- * the seeds.
+ * What operators decide, as the voters of the real election keep it under faults. The nightly run has twenty times the
+ * seeds.
  */
 import { assert, describe, it } from "@effect/vitest"
 

@@ -1,4 +1,4 @@
-/** Removals and replacements against careless engines. `COTERIE_LONG=1` runs 10,000 seeds on each. */
+/** Removals and replacements against careless engines. The nightly run has 10,000 seeds on each. */
 import { nextRemovalStep } from "@coterie/election"
 import { assert, describe, it } from "@effect/vitest"
 

@@ -5,7 +5,7 @@ import { replay, type Search, searchSystem } from "../../src/system/search.ts"
 import { workloadNames } from "../../src/system/workloads/workloads.ts"
 import { hasAllSeeds } from "../seedCount.ts"
 
-const isLong = process.env["COTERIE_LONG"] === "1"
+const isLong = hasAllSeeds
 
 /** One run of each takes seconds. */
 const slow = new Set(["replicas", "tenants", "votes", "operatedShards"])
@@ -60,7 +60,7 @@ describe("the real code in the simulator", () => {
     ["a move of replicas is cancelled just after the promotion", 120_195_626],
     ["a promotion arrives after its learner's removal", 166_722_458]
   ] as const)("keeps its promises when %s", async ([, seed], { skip }) => {
-    skip(!isLong, "it runs only with COTERIE_LONG=1")
+    skip(!isLong, "it runs only at night")
     assert.deepStrictEqual((await runSystem({ workload: "replicas", seed })).violations, [])
   })
 

@@ -1,4 +1,4 @@
-/** The leased election and its note while the list of voters changes. `COTERIE_LONG=1` runs twenty times the seeds. */
+/** The leased election and its note while the list of voters changes. The nightly run has twenty times the seeds. */
 import { assert, describe, it } from "vitest"
 
 import { failureOf } from "../../src/election/report.ts"

@@ -1,7 +1,4 @@
-/**
- * The orders of events that a real node cannot be made to show. `openReads.integration.test.ts` of locality has the
- * real one.
- */
+/** The orders of events that a real node cannot be made to show. `openReads.e2e.test.ts` of locality has the real one. */
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Fiber, Latch, Option } from "effect"
 import { TestClock } from "effect/testing"

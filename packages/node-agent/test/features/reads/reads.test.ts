@@ -1,4 +1,4 @@
-/** The feature beside an engine in memory. `e2e/reads.e2e.test.ts` has real engines and HAProxy. */
+/** The feature beside an engine in memory. `e2e/reads.nightly.test.ts` has real engines and HAProxy. */
 import { ConsensusError, ConsensusGroups, InMemoryGroups, Unauthorized } from "@coterie/election"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, References } from "effect"

@@ -19,9 +19,7 @@ const openAs = ({ url }: Pick<Postgres, "url">, user = "coterie", options: Omit<
     (context) => Context.get(context, LeaseStore)
   )
 
-class Server extends Context.Service<Server, Postgres>()(
-  "@coterie/election/test/store/postgres.integration.test/Server"
-) {}
+class Server extends Context.Service<Server, Postgres>()("@coterie/election/test/store/postgres.e2e.test/Server") {}
 
 /**
  * A database of this name on the server that tests share, and its superuser's SQL; answers the last statement's first

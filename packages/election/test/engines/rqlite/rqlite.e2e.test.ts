@@ -29,7 +29,7 @@ const timing = {
 } satisfies Options
 
 class Cluster extends Context.Service<Cluster, RqliteCluster>()(
-  "@coterie/election/test/engine/rqlite.integration.test/Cluster"
+  "@coterie/election/test/engine/rqlite.e2e.test/Cluster"
 ) {}
 
 const cluster = Layer.effect(Cluster, startRqliteCluster({ voters: 3, nonVoters: 1 }))

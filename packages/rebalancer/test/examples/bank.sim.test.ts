@@ -29,7 +29,7 @@ const unreliable = Effect.fnUntraced(function* (ledger, weather) {
   return { ...ledger, append: sent(ledger.append), begin: sent(ledger.begin), finish: sent(ledger.finish) }
 })
 
-const seeds = process.env["COTERIE_FEW_SEEDS"] === "1" ? 2 : 10
+const seeds = process.env["COTERIE_TIER"] === "nightly" ? 10 : 2
 
 it.effect.each(Array.from({ length: seeds }, (_, index) => index + 1))(
   "the bank keeps its money, and books each transfer as it was acknowledged (run %i)",

@@ -49,7 +49,7 @@ class Cluster extends Context.Service<
     readonly members: Effect.Success<ReturnType<typeof membersOf>>
     readonly learner: Member
   }
->()("@coterie/election/test/engine/etcd.integration.test/Cluster") {}
+>()("@coterie/election/test/engine/etcd.e2e.test/Cluster") {}
 
 /** Three members and a learner, for all cases: each version costs one start. */
 const clusterOf = (program: string | undefined) =>

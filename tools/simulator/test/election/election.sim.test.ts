@@ -1,6 +1,6 @@
 /**
- * The elections under faults; a failure prints the command that replays it. `COTERIE_LONG=1` runs twenty times the
- * seeds, and `npm run sim -- election --runs 10000` as many as you like.
+ * The elections under faults; a failure prints the command that replays it. The nightly run has twenty times the seeds,
+ * and `npm run sim -- election --runs 10000` as many as you like.
  */
 import { assert, describe, it } from "vitest"
 

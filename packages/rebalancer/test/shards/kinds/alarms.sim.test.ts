@@ -61,7 +61,7 @@ const faults = {
   deploy: ["stop", "start"]
 }
 
-const seeds = process.env["COTERIE_FEW_SEEDS"] === "1" ? 2 : 10
+const seeds = process.env["COTERIE_TIER"] === "nightly" ? 10 : 2
 const histories = Array.from({ length: seeds }, (_, index) => [index + 1, index % 5 === 0 ? "no" : "all"])
 
 it.effect.each(histories)(

@@ -12,9 +12,9 @@ import {
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"
 
-import { openJobs } from "../src/jobs.ts"
-import { readJobStatus, storeToRead } from "../src/jobs/jobStatus.ts"
-import { LeaseStore, type LeaseStoreError } from "../src/stores/LeaseStore.ts"
+import { openJobs } from "../../src/jobs.ts"
+import { readJobStatus, storeToRead } from "../../src/jobs/jobStatus.ts"
+import { LeaseStore, type LeaseStoreError } from "../../src/stores/LeaseStore.ts"
 
 const startRedis = startRedisSetup({ engine: "redis", topology: "single" })
 
@@ -26,7 +26,7 @@ const stores = {
 }
 
 const script = `
-  const { openJobs } = await import(${JSON.stringify(new URL("../src/jobs.ts", import.meta.url))})
+  const { openJobs } = await import(${JSON.stringify(new URL("../../src/jobs.ts", import.meta.url))})
   const jobs = await openJobs({ store: process.argv[1], name: "shop", self: "script" })
   console.log(await jobs.runOnce({ name: "report", period: "1d" }, () => {}))`
 

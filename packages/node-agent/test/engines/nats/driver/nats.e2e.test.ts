@@ -26,9 +26,7 @@ const timing = {
   verifyInterval: Duration.millis(50)
 } satisfies Partial<Options>
 
-class Cluster extends Context.Service<Cluster, NatsCluster>()(
-  "@coterie/election/test/engine/nats.integration.test/Cluster"
-) {}
+class Cluster extends Context.Service<Cluster, NatsCluster>()("@coterie/election/test/engine/nats.e2e.test/Cluster") {}
 
 /** Three servers with a stream `S` of three replicas, a consumer `worker` of it, and a stream `ALONE` of one. */
 const startThree = Effect.fnUntraced(function* (options: NatsClusterOptions) {

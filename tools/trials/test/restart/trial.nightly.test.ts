@@ -8,9 +8,7 @@ import { scenarios } from "../../src/restart/scenarios.ts"
 import { type Site, startSite } from "../../src/restart/Site.ts"
 import { until } from "../../src/restart/until.ts"
 
-class Shared extends Context.Service<Shared, Site>()(
-  "@coterie/tools-trials/test/restart/trial.long.nightly.integration.test/Shared"
-) {}
+class Shared extends Context.Service<Shared, Site>()("@coterie/tools-trials/test/restart/trial.nightly.test/Shared") {}
 
 const shared = Layer.effect(
   Shared,

@@ -24,9 +24,7 @@ import { layerKubernetes } from "../../../src/stores/kubernetes/kubernetes.ts"
 import { leaseStoreContract } from "../../../src/testing/index.ts"
 import { temporaryFolder } from "../../support/temporaryFolder.ts"
 
-class Server extends Context.Service<Server, Kubernetes>()(
-  "@coterie/election/test/store/kubernetes.integration.test/Server"
-) {}
+class Server extends Context.Service<Server, Kubernetes>()("@coterie/election/test/store/kubernetes.e2e.test/Server") {}
 
 const storeOf = (options: Partial<KubernetesAccount>) => layerKubernetes({ ...options, timeout: "60 seconds" })
 const open = (options: Partial<KubernetesAccount>) => Effect.map(Layer.build(storeOf(options)), Context.get(LeaseStore))

@@ -13,9 +13,7 @@ import { layerRedis } from "../../../src/stores/redis/redis.ts"
 import { leaseStoreContract } from "../../../src/testing/index.ts"
 import { present } from "../../support/present.ts"
 
-class Setup extends Context.Service<Setup, RedisSetup>()(
-  "@coterie/election/test/store/redis.long.integration.test/Setup"
-) {}
+class Setup extends Context.Service<Setup, RedisSetup>()("@coterie/election/test/store/redis.e2e.test/Setup") {}
 
 type Store = LeaseStore["Service"]
 

@@ -7,9 +7,7 @@ import { Pool } from "pg"
 import { postgresFence } from "../../src/fence/postgres.ts"
 import { fenced } from "../../src/index.ts"
 
-class Server extends Context.Service<Server, Postgres>()(
-  "@coterie/election/test/fence/postgres.integration.test/Server"
-) {}
+class Server extends Context.Service<Server, Postgres>()("@coterie/election/test/fence/postgres.e2e.test/Server") {}
 
 const openPool = Effect.fnUntraced(function* (isolation = "read\\ committed") {
   const { url } = yield* Server

@@ -1,6 +1,6 @@
 /**
- * Shards under faults, with the real election under them; a failure prints the command that replays it.
- * `COTERIE_LONG=1` runs twenty times the seeds, and `npm run sim -- shards --runs 10000` as many as you like.
+ * Shards under faults, with the real election under them; a failure prints the command that replays it. The nightly run
+ * has twenty times the seeds, and `npm run sim -- shards --runs 10000` as many as you like.
  */
 import { assert, describe, it } from "vitest"
 

@@ -1,5 +1,5 @@
 /**
- * Locality's core under faults; a failure prints the command that replays it. `COTERIE_LONG=1` runs twenty times the
+ * Locality's core under faults; a failure prints the command that replays it. The nightly run has twenty times the
  * seeds, and `npm run sim -- locality --runs 1000` as many as you like.
  */
 import { assert, describe, it } from "vitest"

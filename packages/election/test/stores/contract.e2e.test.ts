@@ -7,9 +7,7 @@ import { LeaseStore } from "../../src/index.ts"
 import { leaseStoreContract } from "../../src/testing/index.ts"
 import { type LeaseEngine, leaseEngines } from "../support/leaseEngines.ts"
 
-class Engine extends Context.Service<Engine, LeaseEngine>()(
-  "@coterie/election/test/store/contract.integration.test/Engine"
-) {}
+class Engine extends Context.Service<Engine, LeaseEngine>()("@coterie/election/test/store/contract.e2e.test/Engine") {}
 
 const versions = leaseEngines.flatMap(([engine, start]) =>
   requireVersions(engine, `leases in ${engine}`).map((version) => ({ version, start }))
