@@ -6,8 +6,8 @@
  * belongs to only one leader, so it is a fencing token. It also increases under the same leader after another node's
  * failed bid; work then restarts with the new token. The rules are in `core/leasedQuorum.ts`.
  *
- * The wall clock is only a floor for terms, so that they rise also if the state is lost. takes three round trips and
- * two disk writes.
+ * The wall clock is only a floor for terms, so that they rise also if the state is lost. A handover takes three round
+ * trips and two disk writes.
  */
 import type { NodeId } from "@coterie/membership"
 import { keepRunning } from "@coterie/membership/internal/keepRunning"
@@ -63,9 +63,17 @@ export const LeasedQuorumElection = {
 
 type Node = Effect.Success<ReturnType<typeof makeLeasedQuorumNode>>
 
-const handlersOf = (node: Node): LeaseHandlers => ({
+/**
+ * A closing node gives no vote, because it cannot renew one. Suppose that a hands over to b while c has just restarted,
+ * and may not vote yet. With a's last vote, b would begin its work and lose the lead within one lease, with no chance
+ * to stop in order. Shards that it was moving would then have no owner until their leases had expired.
+ */
+const handlersOf = (node: Node, isClosing: () => boolean): LeaseHandlers => ({
   onRound: node.offer({ _tag: "Beat" }),
-  onMessage: (from, message) => node.offer({ _tag: "Received", from, message }),
+  onMessage: (from, message) =>
+    isClosing() && message._tag === "Request" && message.kind !== "query"
+      ? Effect.void
+      : node.offer({ _tag: "Received", from, message }),
   get config() {
     return node.config()
   },
@@ -140,7 +148,9 @@ const vote = Effect.fnUntraced(function* (options: typeof LeasedQuorumOptions.Ty
     // In a fiber of the node: work that resigns is itself interrupted, and must not take the handover with it.
     stopWork: (stopped) => Effect.asVoid(Effect.forkIn(work.afterWork(stopped), scope))
   }).pipe(Scope.provide(scope))
-  yield* Effect.andThen(followVoters(node), transport.attach(handlersOf(node))).pipe(Scope.provide(scope))
+  let isClosing = false
+  const handlers = handlersOf(node, () => isClosing)
+  yield* Effect.andThen(followVoters(node), transport.attach(handlers)).pipe(Scope.provide(scope))
   yield* Effect.forkIn(keepPolling(node, options.poll), scope)
 
   const view = { self, isLeader: node.query(isLeader), leadership: node.leadership }
@@ -148,6 +158,8 @@ const vote = Effect.fnUntraced(function* (options: typeof LeasedQuorumOptions.Ty
     Effect.andThen(node.apply({ _tag: "StepDown", to }), until(node.query(({ role }) => role._tag !== "Holder")))
   const resign = Effect.andThen(mustLead(view), stepDown(undefined))
   yield* stepDownAtClose(resign, { scope, leadership: view.leadership, announce, within: options.lease })
+  // Finalizers run in reverse order, so this comes before the step-down.
+  yield* Effect.addFinalizer(() => Effect.sync(() => void (isClosing = true)))
 
   return Election.of({
     ...view,

@@ -125,9 +125,11 @@ export const workStopped = (state: LeasedQuorumState, nowMillis: number, epoch: 
     nowMillis,
     reserveMillis: timing.reserveMillis
   })
+  // The successor hears last. It bids at once, and a voter that has not heard yet would refuse.
+  const members = state.members.toSorted((one, other) => Number(one === to) - Number(other === to))
   return [
     { ...follow(state, reason, nowMillis), acceptor },
-    [...sendAll(state, release), { _tag: "Lost", epoch: role.epoch, reason }]
+    [...sendAll({ ...state, members }, release), { _tag: "Lost", epoch: role.epoch, reason }]
   ]
 }
 
