@@ -18,7 +18,7 @@ export const tlsLayout = Effect.fnUntraced(function* (
   platform: Platform,
   common: ReadonlyArray<NewFile>
 ) {
-  const ca = yield* newCa(folder)
+  const ca = yield* newCa(folder, true)
   const machines = yield* Effect.forEach(platform.places, (place) => {
     const text = platformText(movedTo(platform, homeOf(folder, place)), place)
     return machineFiles(folder, ca, place, [{ path: configFile, text }, ...common])
@@ -47,7 +47,7 @@ export const describeTlsLayout = (
     "",
     "Start the agent of each machine:",
     ...places.flatMap((place) => startLines(folder, place)),
-    `Keep ${join(folder, "ca.key")} and ${tokenFile} to yourself. Then create a group:`,
+    `Keep ${join(folder, "ca.key")}, ${join(folder, "client.key")} and ${tokenFile} to yourself. Then create a group:`,
     `  ${shellLine(["export", `COTERIE_ENDPOINT=${endpoints}`, `COTERIE_CA_FILE=${join(folder, "ca.pem")}`, `COTERIE_TOKEN_FILE=${tokenFile}`])}`,
     "  coterie group create NAME"
   ]

@@ -1,6 +1,15 @@
 import { execFileSync } from "node:child_process"
 import { createPrivateKey, X509Certificate } from "node:crypto"
-import { globSync, mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs"
+import {
+  copyFileSync,
+  globSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync
+} from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 
@@ -118,3 +127,48 @@ it.skipIf(!hasOpenssl).each(["rsa:2048", "ed25519", "ec -pkeyopt ec_paramgen_cur
     assert.deepStrictEqual(fits, [false, true])
   }
 )
+
+it("the platform's CA issues a client's certificate only for all groups by name, wherever that CA lies", async () => {
+  const { certificate, folder, run } = workstation()
+  await run(`init --platform etcd ${three}`)
+  assert.match(await run("cert client app", 2), /--group NAME.*--all-groups/)
+  await run("cert client app --group acme --all-groups", 2)
+  assert.include(await run("cert client app --all-groups"), "opens every group")
+  assert.isTrue(certificate("app.pem").verify(certificate("ca.pem").publicKey))
+
+  const vault = workstation()
+  for (const name of ["ca.pem", "ca.key"]) copyFileSync(join(folder, name), join(vault.folder, name))
+  await vault.run("cert client app", 2)
+
+  // This CA does not say in its name that it is a platform's, like those of earlier releases.
+  const earlier = workstation()
+  await earlier.run("cert ca")
+  await earlier.run("cert node n1 --host 10.0.0.1")
+  await earlier.run("cert client app", 2)
+})
+
+it("a certificate for a group is from that group's CA, and no renewal widens it unasked", async () => {
+  const { certificate, folder, run, text } = workstation()
+  const signers = (name) =>
+    ["", "acme/", "globex/"].filter((one) => certificate(name).verify(certificate(`${one}ca.pem`).publicKey))
+  await run(`init --platform etcd ${three}`)
+  assert.include(await run("cert client app --group acme"), `group create acme --client-ca ${folder}/acme/ca.pem`)
+  await run("cert client other --group acme")
+  await run("cert client app --group globex")
+  assert.deepStrictEqual(["acme/app.pem", "acme/other.pem", "globex/app.pem"].map(signers), [
+    ["acme/"],
+    ["acme/"],
+    ["globex/"]
+  ])
+
+  const before = text("client.pem")
+  assert.include(await run("cert renew @/client.pem @/acme/app.pem", 2), `--folder ${folder}/acme`)
+  assert.strictEqual(text("client.pem"), before)
+  assert.include(await callProgram(`cert renew ${folder}/acme/app.pem --folder ${folder}/acme`), { code: 0 })
+  assert.deepStrictEqual(signers("acme/app.pem"), ["acme/"])
+  await run("cert renew @/acme/other.pem --all-groups")
+  assert.deepStrictEqual(signers("acme/other.pem"), [""])
+
+  for (const name of ["ca.pem", "ca.key"]) copyFileSync(join(folder, name), join(folder, "globex", name))
+  for (const group of ["globex", "n1", "..", "a/b"]) await run(`cert client next --group ${group}`, 2)
+})

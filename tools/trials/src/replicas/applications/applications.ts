@@ -73,11 +73,11 @@ const followWrites = ({ logPath, report }: Setting): void => {
 const apiServer = (setting: Setting): Application => {
   const { configuration, installed, logPath, password } = setting
   const host = addressOf("n254")
-  const key = `${home}/client.key`
+  const key = `${home}/app.key`
   const flags = `${configuration} --bind-address=${host} --advertise-address=${host} --endpoint-reconciler-type=none
     --token-auth-file=${fileWith("tokens.csv", `${password},admin,1,system:masters\n`)}
-    --tls-cert-file=${home}/client.pem --tls-private-key-file=${key} --service-cluster-ip-range=10.96.0.0/24
-    --service-account-issuer=https://${host} --service-account-key-file=${home}/client.pem --service-account-signing-key-file=${key}`
+    --tls-cert-file=${home}/app.pem --tls-private-key-file=${key} --service-cluster-ip-range=10.96.0.0/24
+    --service-account-issuer=https://${host} --service-account-key-file=${home}/app.pem --service-account-signing-key-file=${key}`
   const ask = askThrough(new Agent({ keepAlive: true, ca: fs.readFileSync(`${home}/ca.pem`) }), `Bearer ${password}`)
   const maps = `https://${host}:6443/api/v1/namespaces/default/configmaps`
   void keepWriting((serial) => ask(`${maps}?timeout=2s`, { metadata: { name: `write-${serial}` } }), setting)

@@ -27,7 +27,7 @@ const observations: Array<Observation> = []
 /** Gives the applications their certificates, and one name for all machines. */
 const prepareHome = ({ machines }: Fleet): void => {
   fs.mkdirSync(home)
-  const files = { "ca.pem": "shared/ca.pem", "client.pem": "judge.pem", "client.key": "judge.key" }
+  const files = { "ca.pem": "shared/ca.pem", "app.pem": "judge.pem", "app.key": "judge.key" }
   for (const [name, source] of Object.entries(files)) fs.copyFileSync(join(folder, source), join(home, name))
   for (const name of ["", ...Object.keys(files)]) fs.chownSync(join(home, name), nobody.uid, nobody.gid)
   fs.symlinkSync(join(repository, "node_modules"), join(home, "node_modules"))

@@ -51,7 +51,7 @@ describe.skipIf(gates.some(({ available }) => !available))("a power cut", () => 
     const { cut, files, path } = newDisk()
     for (const line of [
       "init --platform etcd --tls --node n1=10.0.0.1 --node n2=10.0.0.2 --node n3=10.0.0.3 --folder new/site",
-      "cert client app --folder new/site",
+      "cert client app --group acme --folder new/site",
       "token create ci --role viewer --file tokens"
     ]) {
       execFileSync(process.execPath, ["--conditions=@coterie/source", program, ...line.split(" ")], {

@@ -64,15 +64,24 @@ const client = Command.make(
   "client",
   {
     name: name("Name of the files, and the common name, which etcd takes for a user"),
+    group: Flag.String("group").pipe(
+      Flag.withMetavar("NAME"),
+      Flag.withDescription("Open only this group: sign with the CA in the directory NAME, which is created if needed"),
+      Flag.optional
+    ),
+    opensAll: onOff("all-groups", "Sign with the platform's CA, so that it can read and delete every group's data"),
     isAnonymous: onOff("no-common-name", "Leave the common name out, as Patroni needs with etcd's authentication"),
     ...commonFlags(certificateDays)
   },
   (wanted) => Effect.flatMap(runCert, ({ createClient }) => createClient(wanted))
 ).pipe(
   withHelp({
-    description: "Issue a client's certificate",
+    description: "Issue a client's certificate; the platform's CA needs --group or --all-groups",
     uses: ["json"],
-    examples: { "coterie cert client patroni --no-common-name": "Write patroni.pem and patroni.key" }
+    examples: {
+      "coterie cert client app --group acme": "Write acme/app.pem and acme/app.key",
+      "coterie cert client backup --all-groups": "Write backup.pem and backup.key, which open every group"
+    }
   })
 )
 
@@ -81,6 +90,7 @@ const renew = Command.make(
   {
     paths: Argument.String("file").pipe(Argument.withDescription("The certificates to replace"), Argument.atLeast(1)),
     hosts,
+    opensAll: onOff("all-groups", "Let the platform's CA sign another CA's certificate, which then opens every group"),
     replacesKey: onOff("new-key", "Also replace the .key file beside each certificate"),
     ...commonFlags(certificateDays)
   },

@@ -28,10 +28,10 @@ export const keyFile = (path: string, key: KeyObject): NewFile => ({
   isSecret: true
 })
 
-export const newCa = Effect.fnUntraced(function* (folder: string, days: number = caDays) {
+export const newCa = Effect.fnUntraced(function* (folder: string, isForPlatform: boolean, days: number = caDays) {
   const key = newKey()
   const period = yield* periodOf(days)
-  const text = yield* Effect.promise(() => signCa(key, period))
+  const text = yield* Effect.promise(() => signCa(key, period, isForPlatform))
   const files = [{ path: join(folder, "ca.pem"), text }, keyFile(join(folder, "ca.key"), key)]
   return { certificate: new X509Certificate(text), key, trusted: text, files }
 })

@@ -1,22 +1,24 @@
 /** The subcommands of `coterie cert`. */
 import { X509Certificate } from "node:crypto"
-import { realpath, stat } from "node:fs/promises"
-import { join } from "node:path"
+import { lstat, realpath, stat } from "node:fs/promises"
+import { basename, dirname, join } from "node:path"
 
-import { listed } from "@coterie/election/rules"
+import { listed, shellLine } from "@coterie/election/rules"
 import { replaceFile } from "@coterie/membership/internal/replaceFile"
-import { Effect, Schema } from "effect"
+import { Effect, Option, Schema } from "effect"
 
 import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { note, printReport } from "../../../cli/print/output.ts"
 import { printable } from "../../../cli/print/table.ts"
 import { readArmoured } from "../../../config/files/readArmoured.ts"
+import { isGroupName } from "../../../core/isGroupName.ts"
 import { attempt } from "../../../system/attempt.ts"
 import { hostIn, usage } from "../checkInput.ts"
 import { bare } from "../findMembers.ts"
 import { type NewFile, writeAll } from "../writeAll.ts"
 import { certify, keyFile, machineHolder, newCa, newPair, readCa, readCertificates } from "./issue.ts"
-import { type Ca, holderNamed, holderOf, hostsOf, newKey, withHosts } from "./x509.ts"
+import { isPlatformCa, isPlatformDirectory, namesPlatformCa } from "./platformCa.ts"
+import { type Ca, type Holder, holderNamed, holderOf, hostsOf, newKey, withHosts } from "./x509.ts"
 
 const CertReport = Schema.Struct({
   schema: Schema.Literal("cert/v1"),
@@ -70,8 +72,10 @@ const checkHosts = (hosts: ReadonlyArray<string>) =>
     }
   )
 
-export const createCa = ({ days, folder }: Wanted) =>
-  Effect.flatMap(newCa(folder, days), ({ files }) => create(files, "to replace a CA, move its files away first"))
+export const createCa = Effect.fnUntraced(function* ({ days, folder }: Wanted) {
+  const { files } = yield* newCa(folder, yield* isPlatformDirectory(folder), days)
+  yield* create(files, "to replace a CA, move its files away first")
+})
 
 export const createNode = Effect.fnUntraced(function* ({
   days,
@@ -84,22 +88,72 @@ export const createNode = Effect.fnUntraced(function* ({
   yield* create(yield* newPair(yield* readCa(folder), holder, join(folder, name, "node"), days))
 })
 
-export const createClient = Effect.fnUntraced(function* ({
-  days,
-  folder,
-  isAnonymous,
-  name
-}: Wanted & { readonly name: string; readonly isAnonymous: boolean }) {
+interface WantedClient extends Wanted {
+  readonly name: string
+  readonly group: Option.Option<string>
+  readonly opensAll: boolean
+  readonly isAnonymous: boolean
+}
+
+export const createClient = Effect.fnUntraced(function* (wanted: WantedClient) {
+  const { days, folder, group, isAnonymous, name, opensAll } = wanted
   const holder = holderNamed(name, isAnonymous ? "O" : "CN")
-  yield* create(yield* newPair(yield* readCa(folder), holder, join(folder, name), days))
+  if (Option.isSome(group)) return yield* createForGroup(group.value, holder, wanted)
+  const ca = yield* readCa(folder)
+  const caFile = join(folder, "ca.pem")
+  const isPlatform = yield* isPlatformCa(folder, ca.certificate)
+  if (isPlatform && !opensAll)
+    return yield* usage(
+      `${caFile} is the platform's CA, whose certificates can read and delete the data of every group; add --group NAME to open only one, or --all-groups`
+    )
+  yield* create(yield* newPair(ca, holder, join(folder, name), days))
   yield* note(
     printable(
-      `it opens each group that has ${join(folder, "ca.pem")} as its --client-ca, and every group if that is the platform's CA`
+      isPlatform
+        ? "it opens every group, so give it to no tenant"
+        : `it opens each group that has ${caFile} as its --client-ca, and every group if that is the platform's CA`
     )
   )
 })
 
-type Renewal = WithHosts & { readonly paths: ReadonlyArray<string>; readonly replacesKey: boolean }
+/** Engines admit a client by its CA alone, so the group needs a CA of its own. */
+const createForGroup = Effect.fnUntraced(function* (
+  group: string,
+  holder: Holder,
+  { days, folder, name, opensAll }: WantedClient
+) {
+  if (opensAll) return yield* usage("give either --group or --all-groups")
+  if (!isGroupName(group))
+    return yield* usage(`--group needs a group's name, such as acme-1, not ${JSON.stringify(group)}`)
+  const directory = join(folder, group)
+  const caFile = join(directory, "ca.pem")
+  const elsewhere = "choose another --folder"
+  if (name === "ca") return yield* usage("ca.pem and ca.key are the files of the CA; choose another name")
+  if (yield* isPlatformDirectory(directory))
+    return yield* usage(`${directory} has the files of a machine or a platform; ${elsewhere}`)
+  const isNew = yield* Effect.isFailure(Effect.tryPromise(() => lstat(caFile)))
+  const ca = isNew ? yield* newCa(directory, false) : { ...(yield* readCa(directory)), files: [] }
+  const platform = yield* Effect.orElseSucceed(readCertificates(join(folder, "ca.pem")), () => [])
+  if (platform.some((one) => ca.certificate.verify(one.publicKey)) || (yield* isPlatformCa(directory, ca.certificate)))
+    return yield* usage(`${caFile} is the platform's CA or was signed by it, so it opens every group; ${elsewhere}`)
+  yield* create([...ca.files, ...(yield* newPair(ca, holder, join(directory, name), days))])
+  const flag = shellLine(["--client-ca", caFile])
+  yield* note(
+    [
+      `it opens only a group that trusts ${caFile}${isNew ? ". To set that up:" : `. If ${group} does not yet:`}`,
+      `  a new group:       coterie group create ${group} ${flag}`,
+      `  an existing group: coterie group set ${group} ${flag} && coterie restart`
+    ]
+      .map(printable)
+      .join("\n")
+  )
+})
+
+interface Renewal extends WithHosts {
+  readonly paths: ReadonlyArray<string>
+  readonly replacesKey: boolean
+  readonly opensAll: boolean
+}
 
 /** Checks and signs all certificates before it replaces the first one. */
 export const renew = Effect.fnUntraced(function* (wanted: Renewal) {
@@ -125,11 +179,23 @@ const replace = ({ isSecret = false, path, text }: NewFile) =>
 
 const textOf = (path: string) => Effect.mapError(readArmoured(path), (why) => usage(`${path} ${why}`))
 
-const renewed = Effect.fnUntraced(function* (ca: Ca, path: string, { days, folder, hosts, replacesKey }: Renewal) {
+/** Whether the certificate is a machine's, or is from the platform's current or former CA. */
+const opensAllAlready = Effect.fnUntraced(function* (old: X509Certificate, path: string, folder: string) {
+  if (basename(path) === "node.pem" || namesPlatformCa(old.issuer)) return true
+  const trusted = yield* Effect.mapError(readCertificates(join(folder, "ca.pem")), usage)
+  return trusted.some(({ publicKey }) => old.verify(publicKey))
+})
+
+const renewed = Effect.fnUntraced(function* (ca: Ca, path: string, wanted: Renewal) {
+  const { days, folder, hosts, opensAll, replacesKey } = wanted
   const [old] = yield* Effect.mapError(readCertificates(path), usage)
   if (old.ca) return yield* usage(`${path} is a CA, which is never overwritten; coterie cert ca creates another`)
   if ((yield* textOf(path)).includes("PRIVATE KEY"))
     return yield* usage(`${path} also holds a key; move that to a file of its own`)
+  if (!opensAll && (yield* isPlatformCa(folder, ca.certificate)) && !(yield* opensAllAlready(old, path, folder)))
+    return yield* usage(
+      `another CA has issued ${path}, and with the platform's CA it would open every group; name its own CA, as in --folder ${dirname(path) === "." ? "GROUP" : dirname(path)}, or add --all-groups`
+    )
   const added = yield* checkHosts(hosts)
   // A name would let a client pose as a machine.
   const holder = withHosts(holderOf(old), old.subjectAltName === undefined ? [] : added)

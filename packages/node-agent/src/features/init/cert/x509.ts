@@ -59,9 +59,12 @@ const signerOf = (key: KeyObject) => {
 const publicPart = (key: KeyObject) =>
   new x509.PublicKey((key.type === "public" ? key : createPublicKey(key)).export({ type: "spki", format: "der" }))
 
+/** How the name of a platform's CA begins. */
+export const platformCaName = "Coterie platform CA"
+
 /** Each CA has a name of its own, so that two in one file can be told apart. */
-export const signCa = async (key: KeyObject, period: Period): Promise<string> => {
-  const name = `CN=Coterie CA ${randomBytes(4).toString("hex")}`
+export const signCa = async (key: KeyObject, period: Period, isForPlatform = false): Promise<string> => {
+  const name = `CN=${isForPlatform ? platformCaName : "Coterie CA"} ${randomBytes(4).toString("hex")}`
   const publicKey = publicPart(key)
   const certificate = await x509.X509CertificateGenerator.create({
     ...period,

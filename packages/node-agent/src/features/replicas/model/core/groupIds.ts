@@ -20,8 +20,5 @@ export const withTombstone = ({ deletions = [] }: RegistryEntry, tombstone: Tomb
   deletions: [...deletions, tombstone]
 })
 
-/** A name is a DNS label, so that it fits into paths, flags and host names. */
-export const isGroupName = (name: string): boolean => /^[a-z\d]([a-z\d-]{0,61}[a-z\d])?$/.test(name)
-
 /** Fewer voters survive no failure. */
 export const isValidCount = (replicas: number) => Number.isInteger(replicas) && replicas >= 3 && replicas <= 15
