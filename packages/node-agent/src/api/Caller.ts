@@ -3,7 +3,7 @@ import { Context } from "effect"
 
 /** Says who asked for a change, and why. */
 export interface Caller {
-  /** The name that the caller gave and the address it came from, such as `alice@127.0.0.1`. */
+  /** The token's name and the caller's address, as in `alice@10.0.0.7`, or else `127.0.0.1 (claims to be alice)`. */
   readonly who: string
   /** What `--reason` said. */
   readonly reason?: string | undefined

@@ -1,4 +1,4 @@
-/** `coterie token create`: a token for callers on other machines. */
+/** `coterie token create`: a token for a caller of the API. */
 import { open } from "node:fs/promises"
 
 import { Effect, FileSystem, Option, Result, Schema } from "effect"

@@ -75,6 +75,7 @@ describe("a token", () => {
   it.live("of a probe reads metrics and who leads, no more", () =>
     withToken("probe", ({ as, token }) =>
       Effect.gen(function* () {
+        yield* until(200, as(token)("/leader"))
         const statuses = yield* Effect.forEach(["/metrics", "/leader", "/v1/status"], (path) => as(token)(path))
         assert.deepStrictEqual(
           statuses.map(({ status }) => status),

@@ -58,7 +58,7 @@ export const withAgent = <A, E>(
       const { election } = yield* AgentServices
       for (const path of ["/health/startup", ...(election === undefined ? [] : ["/leader"])])
         yield* send(path).pipe(
-          Effect.filterOrFail(({ status }) => status === 200),
+          Effect.filterOrFail(({ status }) => status === 200 || status === 401),
           Effect.retry(Schedule.spaced("10 millis"))
         )
       return yield* run(send, url)

@@ -28,7 +28,8 @@ decommission: { enabled: true }`
       await startAgent(agentConfig(id, settings, ports[index]), {
         ...customProgram,
         ROOMS: "6",
-        COTERIE_API__TOKENS_FILE: tokens
+        COTERIE_API__TOKENS_FILE: tokens,
+        COTERIE_API__GRANT_EVERY_LOCAL_USER: "operator"
       })
     )
   })

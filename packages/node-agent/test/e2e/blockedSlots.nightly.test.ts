@@ -115,7 +115,7 @@ describe.skipIf(!available)("an agent that moves slots", () => {
       assert.strictEqual(yield* jobs, begun)
       assert.notInclude(agent.stderr(), "not carried out")
       const { code, stderr } = yield* Effect.promise(() => waiting)
-      assert.match(`${code} ${stderr}`, /^6 [^]*the drain ended before .* was empty: .*@127\.0\.0\.1/)
+      assert.match(`${code} ${stderr}`, /^6 [^]*the drain ended before .* was empty: .*127\.0\.0\.1/)
     }).pipe(Effect.scoped)
   )
 

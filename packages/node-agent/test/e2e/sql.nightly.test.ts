@@ -305,7 +305,10 @@ describe.skipIf(!isThere)("the SQL console", { timeout: 180_000 }, () => {
     assert.deepStrictEqual(await rows("SELECT agents[1] FROM replicas WHERE role = 'leader'"), [[target]])
     await client.query("RESET coterie.read_consistency")
     await eventually(
-      () => rows("SELECT 1 FROM history WHERE cause = 'operator' AND reason = 'a test' AND who LIKE '%@127.0.0.1'"),
+      () =>
+        rows(
+          "SELECT 1 FROM history WHERE cause = 'operator' AND reason = 'a test' AND who LIKE '%127.0.0.1 (claims to be %)'"
+        ),
       (found) => found.length === 1
     )
     const questions = [

@@ -124,7 +124,11 @@ describe.skipIf(!hasBrowser)("the agent's page", () => {
       (await run(["token", "create", name, "--role", role, "--file", tokens])).stdout.trim()
     const viewer = await create("eve", "viewer")
     const operator = await create("olga", "operator")
-    const agent = await startAlone(withApi(`ops: "127.0.0.1:0", tokens_file: ${tokens}`))
+    const agent = await startAgent(withApi(`ops: "127.0.0.1:0", tokens_file: ${tokens}`))
+    await eventually(
+      () => fetch(`${agent.url}/leader`, { headers: { authorization: `Bearer ${viewer}` } }),
+      ({ ok }) => ok
+    )
     let isUpgraded = false
     const port = await startProxy(agent, (text) =>
       isUpgraded ? text.replace(/"version":"[^"]*"/, '"version":"9.0.0"') : text
@@ -134,17 +138,17 @@ describe.skipIf(!hasBrowser)("the agent's page", () => {
     page.on("request", (sent) => addresses.push(sent.url()))
     await page.goto(`http://proxy.test:${port}/ops/`)
 
-    await click(page, "Pause moves")
-    await sees(page, /Read-only: .*sign in with a token/)
+    await sees(page, /needs a token/)
     await signIn(page, "wrong")
     await sees(page, "this node does not know the token")
     await page.getByLabel("Token").fill(viewer)
     await page.keyboard.press("Enter")
+    await click(page, "Pause moves")
     await sees(page, /Read-only: .*your token has the role viewer/)
     await signIn(page, operator)
     await confirm(page, "Pause")
     assert.deepStrictEqual(
-      (await decided(agent)).map(({ who }) => who),
+      JSON.parse((await run(["drain", "--json", "--endpoint", agent.url])).stdout).record.map(({ who }) => who),
       ["olga@127.0.0.1"]
     )
 

@@ -36,7 +36,10 @@ const boot = async (id: string): Promise<Machine> => {
   machine.addSystemDisk(16_000)
   fs.cpSync(files, machine.etc, { recursive: true })
   const config = fs.readFileSync(join(files, `coterie-${id}.yaml`), "utf8")
-  fs.writeFileSync(join(machine.etc, "coterie.yaml"), onSharedProcessors(config))
+  fs.writeFileSync(
+    join(machine.etc, "coterie.yaml"),
+    onSharedProcessors(config).replace(/^api:.*/m, "$&\n  grantEveryLocalUser: viewer")
+  )
   machines.push(machine)
   await machine.start(() => askAgent(id, "/readyz"), false)
   return machine

@@ -23,3 +23,6 @@ export const readOnlyHeader = "coterie-read-only"
  * sent.
  */
 export const clusterHeader = "coterie-cluster"
+
+/** A command without a token sends this header, and an agent on the same machine responds with a `LocalOffer` in it. */
+export const localHeader = "coterie-local"

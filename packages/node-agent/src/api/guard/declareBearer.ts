@@ -10,7 +10,7 @@ const bearer = {
   type: "http",
   scheme: "bearer",
   description:
-    "A token of `api.tokens_file`; `coterie token create` makes one. Callers on the node's own machine need no token."
+    "A token of `api.tokens_file`; `coterie token create` makes one. An agent without that file needs no token."
 }
 
 const content = {

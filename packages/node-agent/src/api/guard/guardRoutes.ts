@@ -11,8 +11,10 @@ import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { hostOf } from "../../core/hostOf.ts"
 import { Caller } from "../Caller.ts"
 import { MutationRefused } from "../problems.ts"
-import { readOnlyHeader } from "./callerHeaders.ts"
+import { localHeader, readOnlyHeader } from "./callerHeaders.ts"
 import { type AccessRules, type Asking, isReading, type Refusal, refusalOf } from "./core/access.ts"
+import { type LocalSecret, openLocalSecret } from "./localSecret.ts"
+import { type Destination, LocalOffer } from "./localToken.ts"
 import { readAsking } from "./readCaller.ts"
 
 /** Guards every route that it is provided to. Fails with `AgentFailed` when the tokens cannot be read. */
@@ -24,10 +26,12 @@ export const guardRoutes = (
   HttpRouter.middleware(
     Effect.gen(function* () {
       const { api, cluster } = config
-      const tokens = yield* followTokens(api.tokens_file)
+      const tokens = api.tokens_file === undefined ? undefined : yield* followTokens(api.tokens_file)
+      const local = tokens === undefined ? undefined : yield* openLocalSecret(config)
       const rules = {
         allowRemoteChanges: api.allowRemoteChanges,
         hasTokens: api.tokens_file !== undefined,
+        localRole: api.grantEveryLocalUser,
         cluster,
         hosts: [...(api.hosts ?? []), ...ownNames(config)],
         secretRoutes
@@ -40,10 +44,17 @@ export const guardRoutes = (
           const body = { isSecret: secretRoutes.has(route.path), isFile: fileRoutes.has(route.path) }
           // What another agent hands on was allowed there.
           if (given.via !== undefined) return yield* audited(handler, given, body)
-          const { asking, caller } = readAsking(request, route.path, tokens())
+          const accepted = tokens && local && { tokens: tokens(), localSecret: local.secret }
+          const { asking, caller, to } = readAsking(request, route.path, accepted)
           const refusal = refusalOf(asking, rules)
-          if (refusal !== undefined) return yield* refuse(refusal)
+          const wantsOffer = local !== undefined && asking.isLocal && localHeader in request.headers
+          if (refusal !== undefined)
+            // The command sends its request again, and only that one counts.
+            return yield* wantsOffer && asking.token === undefined && refusal.reason === "unauthorized"
+              ? withOffer(unauthorized(refusal.detail), local, to)
+              : refuse(refusal)
           const response = yield* audited(handler, caller, body)
+          if (wantsOffer) return yield* withOffer(response, local, to)
           return asking.ownPage === undefined ? response : markReadOnly(response, asking, rules)
         })
     })
@@ -63,16 +74,20 @@ const markReadOnly = (response: HttpServerResponse.HttpServerResponse, asking: A
     : HttpServerResponse.setHeader(response, readOnlyHeader, encodeURIComponent(refusal.detail))
 }
 
-/** The tokens as the file has them now; undefined without a file. */
-const followTokens = Effect.fnUntraced(function* (file: string | undefined) {
-  let tokens: ApiTokens | undefined
-  if (file !== undefined)
-    yield* followFiles("api.tokens_file", { tokens: file }, ({ tokens: text = "" }) =>
-      Effect.fromResult(parseTokens(text)).pipe(
-        Effect.map((parsed) => void (tokens = parsed)),
-        Effect.mapError((detail) => `${file} ${detail}`)
-      )
+const withOffer = (response: HttpServerResponse.HttpServerResponse, { file, repair }: LocalSecret, to: Destination) =>
+  Effect.as(repair, HttpServerResponse.setHeader(response, localHeader, encodeOffer({ file, ...to })))
+
+const encodeOffer = Schema.encodeSync(LocalOffer)
+
+/** The tokens as the file has them now. */
+const followTokens = Effect.fnUntraced(function* (file: string) {
+  let tokens: ApiTokens = new Map()
+  yield* followFiles("api.tokens_file", { tokens: file }, ({ tokens: text = "" }) =>
+    Effect.fromResult(parseTokens(text)).pipe(
+      Effect.map((parsed) => void (tokens = parsed)),
+      Effect.mapError((detail) => `${file} ${detail}`)
     )
+  )
   return () => tokens
 })
 
@@ -86,9 +101,13 @@ const refuse = Effect.fnUntraced(function* ({ detail, reason }: Refusal) {
   yield* Metric.update(Metric.withAttributes(refusedRequests, { reason }), 1)
   yield* Effect.logDebug("a request was refused", { reason, detail })
   if (reason === "forbidden") return yield* HttpServerRespondable.toResponse(new MutationRefused({ detail }))
+  return unauthorized(detail)
+})
+
+const unauthorized = (detail: string) => {
   const problem = { type: "urn:coterie:unauthorized", status: 401, title: "Unauthorized", detail }
   return HttpServerResponse.setHeader(ProblemDetails.toResponse(problem), "www-authenticate", "Bearer")
-})
+}
 
 /** Runs the handler and leaves the line that says who changed what, and why. */
 const audited = Effect.fnUntraced(function* <E, R>(

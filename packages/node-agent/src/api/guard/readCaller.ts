@@ -10,30 +10,43 @@ import { type ApiTokens, hashToken, type TokenHolder } from "../../config/files/
 import type { Caller } from "../Caller.ts"
 import { clusterHeader, pageHeader, reasonHeader, tokenHeader, userHeader } from "./callerHeaders.ts"
 import type { Asking } from "./core/access.ts"
+import { type Destination, localTokenOf } from "./localToken.ts"
 
 /** A request on a connection of its own, and whose token came with it. */
 export interface Asked {
   readonly asking: Asking
   readonly caller: Caller
+  readonly to: Destination
 }
+
+/** What an agent with tokens accepts. */
+export interface Accepted {
+  readonly tokens: ApiTokens
+  readonly localSecret: string
+}
+
+/** No token of the file can have this name. */
+const localHolder: TokenHolder = { name: "local token", role: "operator" }
 
 /** Who asks for the route, by the connection, the headers and the tokens. */
 export const readAsking = (
   request: HttpServerRequest.HttpServerRequest,
   route: string,
-  tokens: ApiTokens | undefined
+  accepted: Accepted | undefined
 ): Asked => {
   const { headers, method } = request
   const { socket } = NodeHttpServerRequest.toIncomingMessage(request)
   const from = plainAddress(socket.remoteAddress)
   const host = hostOf(headers["host"] ?? "")
-  const holder = holderOf(headers, tokens)
+  const to = { address: plainAddress(socket.localAddress), port: socket.localPort ?? 0 }
+  const isLocal = isLoopback(from) || from === to.address
+  const holder = holderOf(headers, accepted, isLocal ? to : undefined)
   return {
     asking: {
       method,
       route,
       from,
-      isLocal: isLoopback(from) || from === plainAddress(socket.localAddress),
+      isLocal,
       host,
       isOwnHost: isLoopback(host) || isIP(host) !== 0,
       isPage: headers["origin"] !== undefined,
@@ -43,9 +56,10 @@ export const readAsking = (
       isEncrypted: socket instanceof TLSSocket
     },
     caller: {
-      who: whoIs(typeof holder === "object" ? holder.name : readClaim(headers[userHeader]), from),
+      who: whoIs(typeof holder === "object" ? holder : undefined, from, readClaim(headers[userHeader])),
       reason: readClaim(headers[reasonHeader])
-    }
+    },
+    to
   }
 }
 
@@ -60,7 +74,12 @@ export const ownPageOf = (headers: RequestHeaders): Asking["ownPage"] => {
   return { isLoopback: isLoopback(hostOf(URL.parse(claimed)?.host ?? "unknown")) }
 }
 
-const whoIs = (name: string | undefined, from: string): string => (name === undefined ? from : `${name}@${from}`)
+/** The facts come first, so no claim can imitate them, even if the text is cut short. */
+const whoIs = (holder: TokenHolder | undefined, from: string, claim: string | undefined): string => {
+  const known = holder === undefined ? from : `${holder.name}@${from}`
+  const isNamed = holder !== undefined && holder !== localHolder
+  return isNamed || claim === undefined ? known : `${known} (claims to be ${claim})`
+}
 
 /** An IPv4 address as such, also where the listener takes both kinds. */
 const plainAddress = (address = "unknown"): string => address.replace(/^::ffff:/, "")
@@ -68,9 +87,18 @@ const plainAddress = (address = "unknown"): string => address.replace(/^::ffff:/
 const hostOf = (header: string): string => URL.parse(`http://${header}`)?.hostname.replace(/^\[|\]$/g, "") ?? header
 
 /** Other schemes are left to a proxy before this node, which may pass its own credentials on. */
-const holderOf = (headers: RequestHeaders, tokens: ApiTokens | undefined): TokenHolder | "unknown" | undefined => {
+const holderOf = (
+  headers: RequestHeaders,
+  accepted: Accepted | undefined,
+  local: Destination | undefined
+): TokenHolder | "unknown" | undefined => {
   const token = headers[tokenHeader] ?? /^bearer +(\S+)$/i.exec(headers["authorization"] ?? "")?.[1]
-  return token === undefined || tokens === undefined ? undefined : (tokens.get(hashToken(token)) ?? "unknown")
+  if (token === undefined || accepted === undefined) return undefined
+  // The time that it takes to compare two hashes reveals nothing about the token.
+  const hash = hashToken(token)
+  return local !== undefined && hash === hashToken(localTokenOf(accepted.localSecret, local))
+    ? localHolder
+    : (accepted.tokens.get(hash) ?? "unknown")
 }
 
 /** Longest name or reason that is kept. */

@@ -13,6 +13,7 @@ import { usageError } from "../exit.ts"
 import { CaFile, Endpoint, Reason, Timeout, TokenFile } from "../options.ts"
 import { environment } from "../process/environment.ts"
 import { failOver } from "./failOver.ts"
+import { withLocalToken } from "./withLocalToken.ts"
 
 const unusable = (file: string) => (detail: string) => usageError(`${file} ${detail}`)
 
@@ -72,13 +73,14 @@ const sayWho = (reason: Option.Option<string>): Record<string, string> => {
 export const httpClient = Layer.effect(
   HttpClient.HttpClient,
   Effect.gen(function* () {
-    const client = yield* HttpClient.HttpClient
+    const token = yield* readToken
+    const plain = yield* HttpClient.HttpClient
+    const client = token === undefined ? yield* withLocalToken(plain) : plain
     const [first = "", ...others] = yield* Endpoint
     const toAgent =
       others.length === 0
         ? HttpClient.mapRequest(client, HttpClientRequest.prependUrl(first))
         : failOver(client, [first, ...others], yield* Timeout)
-    const token = yield* readToken
     const headers = sayWho(yield* Reason)
     return HttpClient.mapRequest(toAgent, (request) =>
       request.pipe(

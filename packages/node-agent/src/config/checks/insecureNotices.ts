@@ -31,6 +31,11 @@ const apiNotices = (api: RuntimeConfig["api"]): ReadonlyArray<string> => {
     ...(isOpen && api.tls === undefined
       ? [`${where} has no TLS, because api.allowPlaintext is set: responses and tokens cross the network unencrypted`]
       : []),
+    ...(api.grantEveryLocalUser === undefined
+      ? []
+      : [
+          `every user of this machine, and every caller of a proxy on it, has the role ${api.grantEveryLocalUser} without a token, because api.grantEveryLocalUser is set`
+        ]),
     ...(api.allowRemoteChanges
       ? [
           `anyone who reaches ${where} can drain this node, transfer leadership, move slots and mark dead members as left; give operators a token instead (api.tokens_file)`
@@ -40,7 +45,11 @@ const apiNotices = (api: RuntimeConfig["api"]): ReadonlyArray<string> => {
 }
 
 const peerNotices = (config: RuntimeConfig): ReadonlyArray<string> => {
-  if (isLoopback(config.peer.listen.host) || arePeersProven(config)) return []
+  if (arePeersProven(config)) return []
+  if (isLoopback(config.peer.listen.host))
+    return config.api.tokens_file === undefined
+      ? []
+      : ["every user of this machine can pose as a peer, despite api.tokens_file; set membership.keys_file"]
   return [
     "peers are trusted without keys; keep peer.listen on a network that only they can reach" +
       (config.membership.keys === undefined ? "" : ", and remove membership.plaintext when all nodes have their keys")

@@ -2,6 +2,7 @@
 import { isLoopback } from "@coterie/membership/internal/hostPort"
 import { Schema } from "effect"
 
+import { roles } from "../../core/roles.ts"
 import {
   FilePath,
   HostPort,
@@ -35,7 +36,11 @@ const fields = {
   ),
   tokens_file: optional(
     FilePath,
-    "File with hashes of tokens, written by `coterie token create`. Callers on other machines need such a token. It is read again when it changes."
+    "File with hashes of tokens, written by `coterie token create`. Every caller then needs a token, except commands that root or the agent's own user runs on this machine. It is read again when it changes."
+  ),
+  grantEveryLocalUser: optional(
+    Schema.Literals(roles),
+    "With `tokens_file`, the role that every user and program on this machine has without a token, and so does every caller of a proxy there."
   ),
   hosts: optional(
     listOf(HostName, 64),
@@ -56,6 +61,14 @@ type Fields = Schema.Struct.Type<typeof fields>
 
 const problems = (api: Fields): ReadonlyArray<Schema.FilterIssue> => [
   ...(isLoopback(api.ops.host) || api.allowPlaintext ? [] : missingGuards(api)),
+  ...(api.grantEveryLocalUser !== undefined && api.tokens_file === undefined
+    ? [
+        {
+          path: ["grantEveryLocalUser"],
+          issue: "needs tokens_file; without it, every local user has the role operator"
+        }
+      ]
+    : []),
   ...(api.allowRemoteChanges && api.tokens_file !== undefined
     ? [
         {

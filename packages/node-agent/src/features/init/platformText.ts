@@ -55,7 +55,7 @@ const apiLines = ({ apiPort, host, listen }: ListeningPlace, tls: TlsFiles | und
   return [
     "api: # commands, probes and metrics",
     `  ops: "${listens}:${apiPort}"`,
-    `  tokens_file: ${tokensFile} # callers on other machines need a token`,
+    `  tokens_file: ${tokensFile} # every caller needs a token, except commands of root and of the agent's user`,
     ...(tls ? [`  tls: { cert: ${quoted(tls.cert)}, key: ${quoted(tls.key)} }`] : [])
   ]
 }

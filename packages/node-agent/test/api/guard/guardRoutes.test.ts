@@ -34,7 +34,7 @@ describe("a change leaves an audit line", () => {
     Effect.map(audited("/v1/leader/transfer", "POST", { to: "n9" }), (line) =>
       assert.deepStrictEqual(line, {
         event: "audit",
-        who: "alice@127.0.0.1",
+        who: "127.0.0.1 (claims to be alice)",
         reason: "disk swap ß",
         change: "POST /v1/leader/transfer",
         wanted: { to: "n9" },

@@ -27,8 +27,11 @@ describe("steering the cluster", () => {
         const { drained, pausedUntil, record } = (yield* send("/v1/steering")).body as OverridesReport
         assert.deepStrictEqual(drained, ["n1"])
         assert.isString(pausedUntil)
-        assert.strictEqual(record[0]?.decision, "ann@127.0.0.1 drained n1: new disk")
-        assert.match(record[1]?.decision ?? "", /^ann@127\.0\.0\.1 paused automatic moves until \d{4}-.*Z/)
+        assert.strictEqual(record[0]?.decision, "127.0.0.1 (claims to be ann) drained n1: new disk")
+        assert.match(
+          record[1]?.decision ?? "",
+          /^127\.0\.0\.1 \(claims to be ann\) paused automatic moves until \d{4}-.*Z/
+        )
         const undrain = Effect.map(
           send("/v1/members/n1/drain", json("DELETE")),
           ({ body }) => (body as NodeDrainReport).undrained

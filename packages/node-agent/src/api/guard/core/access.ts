@@ -31,8 +31,10 @@ export interface Asking {
 export interface AccessRules {
   /** Callers on other machines may change this node without a token. */
   readonly allowRemoteChanges: boolean
-  /** Callers on other machines need a token. */
+  /** Every caller needs a token. */
   readonly hasTokens: boolean
+  /** The role that a caller on this machine has without a token, although the agent has tokens. */
+  readonly localRole?: Role | undefined
   /** The name of this cluster. */
   readonly cluster?: string
   /** The names in `Host` under which a request needs no token, besides addresses and `localhost`. */
@@ -85,7 +87,7 @@ const refuseCluster = ({ cluster: meant }: Asking, { cluster }: AccessRules) =>
 const refuseHost = ({ host, isOwnHost, token }: Asking, { hasTokens, hosts = [] }: AccessRules) => {
   if (isOwnHost || token !== undefined || hosts.some((listed) => isNamed(host, listed.toLowerCase()))) return undefined
   return hasTokens
-    ? unauthorized(`under the name "${host}" this needs a token; send one, or add the name to api.hosts`)
+    ? unauthorized(`under the name "${host}" this needs a token`)
     : forbidden(`this agent does not respond under the name "${host}"; use its address, or add the name to api.hosts`)
 }
 
@@ -95,10 +97,10 @@ const isNamed = (host: string, listed: string): boolean => {
 }
 
 /** A proxy on this machine makes every browser look local, so the page's own address decides whether it needs a token. */
-const refusePage = ({ isLocal, ownPage, token }: Asking, { hasTokens }: AccessRules) => {
+const refusePage = ({ isLocal, ownPage, token }: Asking, rules: AccessRules) => {
   if (ownPage === undefined) return forbidden("web pages may not change this node")
-  if (token !== undefined || (ownPage.isLoopback && isLocal)) return undefined
-  return hasTokens
+  if (token !== undefined || (ownPage.isLoopback && isLocal && isGrantedLocally("operator", rules))) return undefined
+  return rules.hasTokens
     ? unauthorized("to make changes in the web UI, sign in with a token that has the role operator")
     : forbidden(
         "without tokens, the web UI can make changes only at 127.0.0.1 on the node's own machine; set api.tokens_file"
@@ -118,20 +120,28 @@ const refuseCaller = (asking: Asking, needed: Role, rules: AccessRules): Refusal
     : undefined
 }
 
+const isGrantedLocally = (needed: Role, { hasTokens, localRole }: AccessRules): boolean =>
+  !hasTokens || (localRole !== undefined && roles.indexOf(localRole) >= roles.indexOf(needed))
+
 const withoutToken = (asking: Asking, needed: Role, rules: AccessRules) => {
   const { allowRemoteChanges, hasTokens } = rules
-  if (needed !== "operator")
-    return asking.isLocal || !hasTokens
-      ? undefined
-      : unauthorized(`from ${asking.from} this needs a token with the role ${needed}`)
+  if (hasTokens && !asking.isLocal)
+    return unauthorized(`from ${asking.from} this needs a token with the role ${needed}`)
+  if (!isGrantedLocally(needed, rules))
+    return unauthorized(
+      `this needs a token with the role ${needed}; on the agent's machine, only the commands of root and of the agent's own user need none`
+    )
+  if (needed !== "operator") return undefined
   const staysHere = changesSecrets(asking, rules)
   if (allowRemoteChanges && !staysHere) return undefined
   const orElse = hasTokens ? ", or send a token with the role operator" : orElseOpen(staysHere)
   if (!asking.isOwnHost)
-    return forbidden(`this cannot be changed under the name "${asking.host}"; use 127.0.0.1${orElse}`)
+    return (hasTokens ? unauthorized : forbidden)(
+      `this cannot be changed under the name "${asking.host}"; use 127.0.0.1${orElse}`
+    )
   return asking.isLocal
     ? undefined
-    : (hasTokens ? unauthorized : forbidden)(
+    : forbidden(
         `this can be changed from the node's own machine only, not from ${asking.from}; run the command there${orElse}`
       )
 }

@@ -21,13 +21,17 @@ const secretRoutes = new Set(["/v1/keyring/install", "/v1/keyring/use", "/v1/key
 const closed: AccessRules = { allowRemoteChanges: false, hasTokens: false, secretRoutes }
 const open: AccessRules = { allowRemoteChanges: true, hasTokens: false, secretRoutes }
 const withTokens: AccessRules = { allowRemoteChanges: false, hasTokens: true, secretRoutes }
-const all = [closed, open, withTokens]
+const waived: AccessRules = { ...withTokens, localRole: "operator" }
+const all = [closed, open, withTokens, waived]
 
 const reasonOf = (asking: Asking, rules: AccessRules) => refusalOf(asking, rules)?.reason
 
 describe("a change", () => {
-  it("is allowed from this machine", () => {
-    for (const rules of all) assert.isUndefined(reasonOf(local, rules))
+  it("is allowed from this machine, unless the agent has tokens and grants its users less", () => {
+    for (const rules of [closed, open, waived]) assert.isUndefined(reasonOf(local, rules))
+    for (const localRole of [undefined, "probe", "viewer"] as const)
+      assert.strictEqual(reasonOf(local, { ...withTokens, localRole }), "unauthorized")
+    assert.strictEqual(reasonOf(remote, waived), "unauthorized")
   })
 
   it("is refused from another machine, unless that is allowed", () => {
@@ -74,7 +78,14 @@ describe("reading", () => {
     for (const method of ["GET", "HEAD", "OPTIONS"])
       assert.isUndefined(reasonOf({ ...remote, ...reading, method }, closed), method)
     assert.strictEqual(reasonOf({ ...remote, ...reading }, withTokens), "unauthorized")
-    assert.isUndefined(reasonOf({ ...local, ...reading }, withTokens))
+    assert.strictEqual(reasonOf({ ...local, ...reading }, withTokens), "unauthorized")
+  })
+
+  it("on this machine needs no token up to the role that every local user is granted", () => {
+    const reasons = ["/metrics", "/v1/status"].map((route) =>
+      reasonOf({ ...local, method: "GET", route }, { ...withTokens, localRole: "probe" })
+    )
+    assert.deepStrictEqual(reasons, [undefined, "unauthorized"])
   })
 
   it("needs a role that fits the route; what is not known needs more, not less", () => {
@@ -100,7 +111,7 @@ describe("the agent's own page", () => {
 
   it("may change something without a token only on this machine and under a loopback name", () => {
     for (const rules of all) {
-      assert.isUndefined(reasonOf(page, rules))
+      assert.strictEqual(reasonOf(page, rules), rules === withTokens ? "unauthorized" : undefined)
       assert.isDefined(reasonOf(proxied, rules))
       assert.isDefined(reasonOf({ ...page, isLocal: false }, rules))
     }
