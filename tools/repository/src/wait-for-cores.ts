@@ -1,9 +1,4 @@
-/** Runs before each file with real processes in CI: its hooks and tests wait until the machine has room for them. */
-import { beforeAll, beforeEach } from "vitest"
+/** Runs before each file with real processes, in the gate and the nightly run. */
+import { thisMachine, untilSpare } from "./spareCores.ts"
 
-import { makeAdmission, thisMachine, waitMillisMax } from "./spareCores.ts"
-
-const admit = makeAdmission(0.4, thisMachine)
-// Not at once, so that loading the file fills the time of the first sample.
-beforeAll(admit, 2 * waitMillisMax)
-beforeEach(admit, 2 * waitMillisMax)
+await untilSpare(0.5, thisMachine)
