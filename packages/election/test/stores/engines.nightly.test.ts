@@ -182,8 +182,11 @@ describe.skipIf(!requireEngine("postgres", "leases in PostgreSQL").available)("l
   it.live("while a leader's transaction has the lease locked it is not taken over, and still renewed", () =>
     Effect.gen(function* () {
       const { url } = yield* startPostgres()
-      const store = yield* open(layerPostgres({ url: Redacted.make(url), timeout: Duration.millis(500) }))
+      const store = yield* open(layerPostgres({ url: Redacted.make(url), timeout: Duration.seconds(20) }))
+      const hasty = yield* open(layerPostgres({ url: Redacted.make(url), timeout: Duration.millis(500) }))
       yield* store.takeOver("x", { ...claim, ttlMillis: 600_000 })
+      // Connects, so that the short timeout is spent on the lock.
+      yield* Effect.eventually(hasty.read("x"))
       const client = yield* connect(url)
       const { parameters, sql } = leaseLock("x", 1)
       yield* Effect.promise(async () => {
@@ -192,7 +195,7 @@ describe.skipIf(!requireEngine("postgres", "leases in PostgreSQL").available)("l
       })
       assert.isTrue(yield* store.renew("x", { holder: "a#1", epoch: 1 }))
       const next = { ...claim, from: yield* store.read("x"), holder: "b#1", epochMin: 2 }
-      const waited = yield* Effect.flip(store.takeOver("x", next))
+      const waited = yield* Effect.flip(hasty.takeOver("x", next))
       assert.include(["TimedOut", "Unavailable"], waited.reason._tag)
       assert.isTrue(yield* store.renew("x", { holder: "a#1", epoch: 1 }))
       yield* Effect.promise(() => client.query("COMMIT"))
@@ -205,22 +208,20 @@ describe.skipIf(!requireEngine("postgres", "leases in PostgreSQL").available)("l
   it.live("a successor ends a guarded transaction that has outlasted the lease, or says why it may not", () =>
     Effect.gen(function* () {
       const { query, url } = yield* startPostgres()
-      const store = yield* open(layerPostgres({ url: Redacted.make(url) }))
+      const timeout = Duration.seconds(20)
+      const store = yield* open(layerPostgres({ url: Redacted.make(url), timeout }))
       yield* store.takeOver("x", { ...claim, ttlMillis: 100 })
       yield* query("CREATE ROLE few LOGIN; GRANT SELECT, INSERT, UPDATE ON coterie_lease TO few")
       const client = (yield* connect(url)).on("error", () => {})
       const { parameters, sql } = leaseLock("x", 1)
       yield* Effect.promise(() => client.query("BEGIN").then(() => client.query(sql, [...parameters])))
       const next = { ...claim, from: yield* store.read("x"), holder: "b's#1", epochMin: 2 }
-      const few = yield* open(layerPostgres({ url: Redacted.make(url.replace("coterie@", "few@")) }))
-      const refusal = yield* Effect.repeat(Effect.flip(few.takeOver("x", next)), {
-        until: ({ reason }) => reason._tag === "Unauthorized",
-        times: 5
-      })
+      const few = yield* open(layerPostgres({ url: Redacted.make(url.replace("coterie@", "few@")), timeout }))
+      const refusal = yield* Effect.flip(few.takeOver("x", next))
       assert.include(refusal.message, "grant this user pg_signal_backend")
       const warned = Promise.withResolvers<unknown>()
       const logger = Logger.layer([Logger.make(({ message }) => warned.resolve(message))])
-      yield* Effect.provide(Effect.retry(store.takeOver("x", next), { times: 5 }), logger)
+      yield* Effect.provide(store.takeOver("x", next), logger)
       assert.include(String(yield* Effect.promise(() => warned.promise)), "ended a former leader's transaction")
       assert.strictEqual((yield* store.read("x")).holder, "b's#1")
       yield* Effect.flip(Effect.tryPromise(() => client.query("COMMIT")))

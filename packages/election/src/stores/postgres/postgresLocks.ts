@@ -25,14 +25,20 @@ export const makeChange = (run: RunStatement, { explain }: PostgresTable, timeou
   const afterMillis = 0.75 * Duration.toMillis(timeout)
   return Effect.fnUntraced(function* (change: RowChange): Effect.fn.Return<boolean, LeaseStoreError["reason"]> {
     const statement = unlessLocked(change)
-    for (let waitedMillis = 0; waitedMillis < afterMillis;) {
-      const [took, { rows }] = yield* Effect.timed(explain(run(statement)))
-      if (rows[0]?.["is_free"] === true) return rows[0]["is_changed"] === true
-      yield* Effect.sleep(pauseMillis)
-      waitedMillis += Duration.toMillis(took) + pauseMillis
-    }
+    const attempt = Effect.map(explain(run(statement)), ({ rows: [row] }) =>
+      row?.["is_free"] === true ? row["is_changed"] === true : undefined
+    )
+    const [took, isChanged] = yield* Effect.timed(attempt)
+    if (isChanged !== undefined) return isChanged
     const detail = `another transaction has locked a row of ${change.name} in ${change.table}; end that transaction`
-    return yield* new TimedOut({ afterMillis, detail })
+    return yield* Effect.delay(attempt, pauseMillis).pipe(
+      Effect.repeat({ until: (outcome) => outcome !== undefined }),
+      // Also during an attempt, which a busy server may not answer before the call's timeout.
+      Effect.timeoutOrElse({
+        duration: Math.max(0, afterMillis - Duration.toMillis(took)),
+        orElse: () => Effect.fail(new TimedOut({ afterMillis, detail }))
+      })
+    )
   })
 }
 

@@ -190,15 +190,29 @@ describe.skipIf(!requireEngine("postgres", "the table of leases").available)("th
         const waiting = yield* Effect.forEach([store.renew("x", by), write("x", 1)], start)
         assert.isTrue(yield* store.renew("y", by))
         assert.isTrue(yield* write("y", 1))
-        const hasty = yield* openAs(server, "coterie", { timeout: "2 seconds" })
-        yield* Effect.retry(hasty.read("x"), { times: 5 })
-        const releasing = yield* start(Effect.flip(hasty.release("x", by)))
-        assert.isTrue(yield* hasty.release("y", by))
-        assert.include((yield* Fiber.join(releasing)).message, "another transaction has locked a row of x")
+        assert.isTrue(yield* store.release("y", by))
 
         yield* Effect.promise(() => locker.query("COMMIT"))
         assert.deepStrictEqual(yield* Fiber.joinAll(waiting), [true, true])
         assert.isFalse(yield* store.renew("y", by))
+      })
+    )
+
+    it.effect("names the lock that a release has met, although the server then stops answering", () =>
+      Effect.gen(function* () {
+        const server = yield* database("slow_lock")
+        const store = yield* openAs(server, "coterie", { timeout: "10 seconds" })
+        yield* store.takeOver("x", claim)
+        const locker = yield* Effect.acquireRelease(
+          Effect.promise(() => new Client(server.url).connect()),
+          (client) => Effect.promise(() => client.end())
+        )
+        yield* Effect.promise(() => locker.query("BEGIN; SELECT FROM coterie_lease FOR UPDATE"))
+        const releasing = yield* start(Effect.flip(store.release("x", { holder: "a#1", epoch: 1 })))
+        // The release has been answered once these have: they share its connection.
+        yield* Effect.replicateEffect(store.read("x"), 2)
+        yield* Effect.promise(() => locker.query("LOCK TABLE coterie_lease"))
+        assert.include((yield* Fiber.join(releasing)).message, "another transaction has locked a row of x")
       })
     )
 
