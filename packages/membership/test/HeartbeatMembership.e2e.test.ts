@@ -1,3 +1,4 @@
+import { withoutStalls } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Duration, Effect, Exit, Layer, Schema, Scope } from "effect"
 import { request } from "undici"
@@ -83,7 +84,7 @@ describe("HeartbeatMembership over HTTP keeps the Membership contract", () => {
         yield* sees(b, { a: "alive" })
         yield* sees(a, { b: "alive" })
         yield* Effect.provideService(run, Membership, b.membership)
-      }).pipe(isolated)
+      }).pipe(isolated, withoutStalls)
     )
   }
 })

@@ -1,3 +1,4 @@
+import { withoutStalls } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, type Layer } from "effect"
 
@@ -19,7 +20,7 @@ describe("SwimMembership keeps the Membership contract", () => {
           const network = yield* makeSwimMemoryNetwork
           const { b } = yield* startThree(network.layer)
           yield* Effect.provideService(run, Membership, b.membership)
-        })
+        }).pipe(withoutStalls)
       )
     )
     it.live(`over UDP: ${name}`, () =>
@@ -27,7 +28,7 @@ describe("SwimMembership keeps the Membership contract", () => {
         Effect.gen(function* () {
           const { b } = yield* startThree(() => UdpTransport.layer({ port: 0 }))
           yield* Effect.provideService(run, Membership, b.membership)
-        })
+        }).pipe(withoutStalls)
       )
     )
   }

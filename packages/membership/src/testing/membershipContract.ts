@@ -76,7 +76,7 @@ export const membershipContract: ReadonlyArray<ContractCase<Membership>> = [
     name: "joins through the address of a member",
     run: Effect.gen(function* () {
       const membership = yield* Membership
-      assert.equal(yield* patiently(membership.join([yield* addressOfAnother, nobody])), 1)
+      assert.equal(yield* membership.join([yield* addressOfAnother, nobody]), 1)
     })
   },
   {
@@ -104,7 +104,7 @@ export const membershipContract: ReadonlyArray<ContractCase<Membership>> = [
     run: Effect.gen(function* () {
       const membership = yield* Membership
       const address = yield* addressOfAnother
-      const back = Effect.andThen(membership.leave, patiently(membership.join([address])))
+      const back = Effect.andThen(membership.leave, membership.join([address]))
       const changes = yield* changesDuring(2, back)
       assert.deepEqual(transitions(changes, membership.self), ["left: alive > left", "joined: left > alive"])
       assert.equal((yield* self).state, "alive")
@@ -124,9 +124,6 @@ export const membershipContract: ReadonlyArray<ContractCase<Membership>> = [
     })
   }
 ]
-
-/** A join asks each address once, and that can time out on a busy machine. */
-const patiently = <A, E>(join: Effect.Effect<A, E>) => Effect.retry(join, { times: 20 })
 
 const members = Effect.flatMap(Membership, (membership) => membership.members)
 

@@ -1,6 +1,6 @@
 import { consensusGroupsContract, GroupsWorld } from "@coterie/election/testing"
 import { skippable } from "@coterie/membership/testing"
-import { withoutStalls } from "@coterie/tools-engines"
+import { withoutStalls, withVirtualTime } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Duration, Effect, Layer, Schedule } from "effect"
 
@@ -105,20 +105,22 @@ describe("writes to the embedded group", () => {
     )
   )
 
-  it.live("fail with the reason when no majority is left", () =>
-    inWorld(
-      Effect.gen(function* () {
-        const { group, world } = yield* EmbeddedWorld
-        yield* soon(group("b").write("before"))
-        yield* world.kill("a")
-        yield* world.kill("c")
-        const { message } = yield* Effect.flip(group("b").write("after"))
-        assert.match(
-          message,
-          /^the write was not acknowledged: (?:there is no leader|no majority|call .* to [ac] failed|[ac], which leads, did not answer)/
-        )
-      })
-    )
+  it.effect.each([
+    ["the leader", "b", /no majority answered$/],
+    ["a follower", "a", /a, which leads, did not answer/]
+  ] as const)("fail with the reason when only %s is left, and then for want of a leader", ([, leader, reason]) =>
+    Effect.gen(function* () {
+      const { group, world } = yield* EmbeddedWorld
+      yield* soon(group("b").write("before"))
+      const first = (yield* group("b").election.leadership).leader
+      if (first !== leader) yield* group(first).election.transfer(leader)
+      yield* soon(group("b").write("after the transfer"))
+      assert.strictEqual((yield* group("b").election.leadership).leader, leader)
+      yield* Effect.forEach(["a", "c"], (id) => world.hang(id))
+      assert.match((yield* Effect.flip(group("b").write("at once"))).message, reason)
+      yield* Effect.sleep("2 seconds")
+      assert.match((yield* Effect.flip(group("b").write("later"))).message, /there is no leader$/)
+    }).pipe(Effect.provide(EmbeddedWorld.layer), withVirtualTime)
   )
 
   it.live("are refused when followers could not read them, at the leader and elsewhere", () =>
