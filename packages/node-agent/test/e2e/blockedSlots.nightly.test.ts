@@ -133,13 +133,14 @@ describe.skipIf(!available)("an agent that moves slots", () => {
       const warnings = agent
         .stderr()
         .split("\n")
-        .filter((line) => line.includes('"level":"warn"') && !line.includes("this process stood still"))
-      // Four tries for each of two targets.
-      assert.lengthOf(
-        warnings.filter((line) => line.includes("migration.failed")),
-        8
+        .filter((line) => line.includes('"level":"warn"') && /slot|shard/.test(line))
+        .map((line) => JSON.parse(line))
+        .filter(({ code }) => code !== "slots.movesBlocked")
+      // Four tries for each of two targets, and then one line for all the slots of the drain.
+      assert.deepStrictEqual(
+        warnings.map(({ event, moves }) => event ?? moves),
+        [...Array.from({ length: 8 }, () => "migration.failed"), 5461]
       )
-      assert.isBelow(warnings.length, 16)
       // The agent may move slots meanwhile, so 5 would promise too much.
       assert.strictEqual((yield* Effect.promise(() => coterie("rebalance", "apply"))).code, 6)
     }).pipe(Effect.scoped)
