@@ -80,6 +80,12 @@ export const startProcess = (
 export const run = (args: ReadonlyArray<string>, environment: Readonly<Record<string, string>> = {}): Promise<Ended> =>
   start(args, environment).ended
 
+/**
+ * The flag for a command that is to find a server hung. A command that has itself been stalled for much of its time
+ * says so instead, and on a busy machine its start takes seconds.
+ */
+export const untilHung = ["--timeout", "30s"]
+
 /** Writes a configuration into a private folder and returns its path. */
 export const configFile = async (text: string, atEnd = lifetimeNow()): Promise<string> => {
   const folder = await mkdtemp(join(tmpdir(), "coterie-e2e-"))

@@ -18,7 +18,7 @@ import {
 import { Effect, type Scope } from "effect"
 import { expect, it, type TestContext } from "vitest"
 
-import { agentConfig, configFile, eventually, freePorts, run, start } from "./AgentProcess.ts"
+import { agentConfig, configFile, eventually, freePorts, run, start, untilHung } from "./AgentProcess.ts"
 import { lifetimeNow } from "./lifetime.ts"
 
 const lacks = (engine) => !requireEngine(engine, `check of ${engine}`).available
@@ -260,11 +260,10 @@ it("a server that completes the TLS handshake and then hangs is busy, not at a w
         const address = await listening(
           createSecureServer({ cert: certificate, key }, (socket) => socket.on("error", () => {}))
         )
-        const { code } = await eventually(
-          () => run(["check", address, "--cacert", files.certificate, "--timeout", "4s"]),
-          ({ stderr }) => stderr.includes("accepts TLS but does not answer in time")
-        )
-        expect(code).toBe(3)
+        expect(await run(["check", address, "--cacert", files.certificate, ...untilHung])).toMatchObject({
+          code: 3,
+          stderr: expect.stringContaining("accepts TLS but does not answer in time")
+        })
       })
     )
   ))

@@ -20,7 +20,7 @@ import { expect, it, type TestContext } from "vitest"
 
 import type { CheckReport as AnyReport } from "../../src/features/check/CheckReport.ts"
 import type { BalanceReport } from "../../src/features/rebalancer/responses.ts"
-import { configFile, type Ended, eventually, freePorts, run, start } from "./AgentProcess.ts"
+import { configFile, type Ended, eventually, freePorts, run, start, untilHung } from "./AgentProcess.ts"
 import { createStream } from "./createStream.ts"
 import { lifetimeNow } from "./lifetime.ts"
 import { awaitLogged } from "./reloading.ts"
@@ -231,7 +231,7 @@ it.skipIf(lacks("etcd")).for([
   lifetimeNow()(() => etcd.kill())
   etcd.start()
   const { code, stderr } = await eventually(
-    () => run(["check", client, "--timeout", "8s"]),
+    () => run(["check", client, ...untilHung]),
     (ended) => ended.stderr.includes("no quorum since its start")
   )
   expect([code, stderr]).toEqual([3, expect.stringMatching(sentence)])
@@ -475,7 +475,7 @@ it("a closed port, a server that hangs and a server of another kind get one sent
       "if the server has stopped, read its log, and check another member"
     ),
     expectSentence(
-      [silent, "--timeout", "4s"],
+      [silent, ...untilHung],
       3,
       "does not answer; its process hangs, is out of file descriptors, is busy for longer than --timeout, or waits for a quorum, as etcd does after a start; read its log, and try another member; if none answers, check their peer ports and peer certificates"
     ),
