@@ -1,6 +1,6 @@
 /**
  * What befalls a store and its agents, each with what every living agent says then; one started cluster of an engine
- * serves all cases.
+ * serves all cases. `watchAtRest.long.test.ts` shows on virtual time how soon they say it.
  */
 import {
   type EngineName,
@@ -138,12 +138,6 @@ const faults: Readonly<Record<string, Fault>> = {
   }
 }
 
-/**
- * Most time from a fault until every agent knows of it. It counts to the moment as of which an agent's answer is, by
- * its own clock: on a busy machine the answer itself comes late, though the agent looked in time.
- */
-const knowMillis = 10_000
-
 const selections = {
   quick: ({ isQuick }: Fault) => isQuick === true,
   others: ({ isQuick }: Fault) => isQuick !== true,
@@ -174,11 +168,14 @@ export const describeStoreFaults = (engine: keyof typeof engines, which: keyof t
 
     for (const [name, fault] of Object.entries(faults).filter(([, one]) => selections[which](one)))
       it(`when ${name}`, { timeout: 240_000 }, async () => {
-        const took: Array<number> = []
-        // A busy machine delays some attempts. An agent that is too slow is late in all of them.
-        while (took.length < 3 && took.every((millis) => millis >= knowMillis))
-          took.push(await millisUntilKnown(store, fault))
-        assert.isBelow(Math.min(...took), knowMillis, "every agent knows in time")
+        try {
+          await fault.begin(store)
+          await allSay(store, fault)
+          await allAgree(store, fault)
+        } finally {
+          await fault.end(store)
+          await allSay(store)
+        }
       })
 
     if (which !== "quick") return
@@ -194,50 +191,29 @@ export const describeStoreFaults = (engine: keyof typeof engines, which: keyof t
     })
   })
 
-/** Causes the fault, checks what the agents say, and ends it. Returns how long the last agent took to know of it. */
-const millisUntilKnown = async (store: Store, fault: Fault): Promise<number> => {
-  try {
-    await fault.begin(store)
-    const begunAt = Date.now()
-    const knownAt = await allSay(store, fault)
-    await allAgree(store, fault)
-    return Math.max(...knownAt.values()) - begunAt
-  } finally {
-    await fault.end(store)
-    await allSay(store)
-  }
-}
-
 /** Whether this is what the agent beside a node should say of a fault. */
 const isSaid = (store: Store, fault: Fault, [node, trouble]: readonly [string, string]): boolean => {
   const expected = (node === store.nodes[2].id ? fault.strangerSays : undefined) ?? fault.says(store)
   return typeof expected === "string" ? trouble === expected : expected.test(trouble)
 }
 
-/**
- * Waits until every living agent names the fault and nothing else; without one, until none names any. Returns as of
- * when each did so first, by the node beside it.
- */
-const allSay = async (store: Store, fault?: Fault): Promise<ReadonlyMap<string, number>> => {
-  const knownAt = new Map<string, number>()
-  await eventually(
+/** Waits until every living agent names the fault and nothing else; without one, until none names any. */
+const allSay = (store: Store, fault?: Fault) =>
+  eventually(
     () =>
       Promise.all(
         [...store.fleet.agents.keys()].map(async (node) => {
-          const { asOf, problems } = await store.fleet.statusOf(node)
+          const { problems } = await store.fleet.statusOf(node)
           const isRight =
             fault === undefined
               ? problems.length === 0
               : problems.slice(1).every((problem) => fault.alsoSays?.test(problem) === true) &&
                 isSaid(store, fault, [node, problems[0] ?? ""])
-          if (isRight && !knownAt.has(node)) knownAt.set(node, Date.parse(asOf))
           return { node, isRight, problems }
         })
       ),
     (all) => all.every(({ isRight }) => isRight)
   )
-  return knownAt
-}
 
 /** That events, metrics, exit codes and the view of the store say the same. */
 const allAgree = async (store: Store, fault: Fault) => {
