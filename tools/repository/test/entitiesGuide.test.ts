@@ -5,7 +5,7 @@ import { read } from "../src/Sources.ts"
 const files = [
   "examples/bank/Ledger.ts",
   "examples/bank/service.ts",
-  "packages/rebalancer/test/examples/bank.test.ts",
+  "packages/rebalancer/test/examples/bank.long.test.ts",
   "examples/bank/main.ts",
   "examples/bank/agent.ts",
   "examples/auction/fence.ts"

@@ -5,7 +5,7 @@ import { Election, LeaderDocument, LeaderNote } from "../../src/index.ts"
 import { TestCluster } from "../../src/testing/index.ts"
 
 class Names extends Context.Service<Names, LeaderDocument<ReadonlyArray<string>>>()(
-  "@coterie/election/test/note/LeaderDocument.test/Names"
+  "@coterie/election/test/note/LeaderDocument.long.test/Names"
 ) {}
 
 const nodes = ["a", "b", "c", "d"]
@@ -101,7 +101,7 @@ const entry = (size) => ({ size, added: size })
 
 describe("a LeaderDocument whose schema changes", () => {
   class Settings extends Context.Service<Settings, LeaderDocument<object>>()(
-    "@coterie/election/test/note/LeaderDocument.test/Settings"
+    "@coterie/election/test/note/LeaderDocument.long.test/Settings"
   ) {}
   const added = Schema.optionalKey(Schema.Json)
   const Old = schemaWith({})

@@ -132,7 +132,7 @@ describe.each(["swim", "heartbeats"] as const)("a test cluster over %s", (member
 
 describe("a test cluster", () => {
   class Count extends Context.Service<Count, { starts: number }>()(
-    "@coterie/election/test/testing/TestCluster.test/Count"
+    "@coterie/election/test/testing/TestCluster.long.test/Count"
   ) {}
 
   it.effect("builds a layer at each start, and shares the test's services", () =>

@@ -8,7 +8,7 @@ import { JobInterrupted, scheduledJob, ScheduledJobs } from "../src/ScheduledJob
 import { TestCluster } from "../src/testing/index.ts"
 
 class Printer extends Context.Service<Printer, { isOpen: boolean }>()(
-  "@coterie/election/test/ScheduledJobs.test/Printer"
+  "@coterie/election/test/ScheduledJobs.long.test/Printer"
 ) {}
 
 const printer = Layer.effect(
