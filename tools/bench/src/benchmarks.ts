@@ -1,6 +1,8 @@
 /** The benchmarks by name. */
 import { randomInt } from "node:crypto"
 
+import { chosenBy } from "@coterie/tools-trials/harness/commandLine"
+
 import { callsBenchmark, callsTables } from "./calls/callsBenchmark.ts"
 import { cronTrial } from "./cron/cronTrial.ts"
 import { missedGoals } from "./deploy/core/missedGoals.ts"
@@ -8,6 +10,7 @@ import { deployBenchmark } from "./deploy/deployBenchmark.ts"
 import { deployTables } from "./deploy/deployTables.ts"
 import { failoverBenchmark, failoverTable } from "./election/failoverBenchmark.ts"
 import { idleBenchmark, idleTable } from "./election/idleBenchmark.ts"
+import { electionSystems } from "./election/systems.ts"
 import { featuresBenchmark } from "./features/featuresBenchmark.ts"
 import type { BenchmarkReport } from "./harness/BenchmarkReport.ts"
 import { judgeBenchmark } from "./judge/judgeBenchmark.ts"
@@ -58,9 +61,10 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
     const data = await deployBenchmark({ scenarios, seconds, systems }, say)
     return { tables: deployTables(data), data, broken: missedGoals(data.rows) }
   },
-  election: async ({ full, idle, rounds = full ? 100 : 20, seconds = full ? 120 : 30 }) => {
-    const atRest = await idleBenchmark(seconds, say)
-    const failovers = idle ? [] : await failoverBenchmark(rounds, say)
+  election: async ({ full, idle, rounds = full ? 100 : 20, seconds = full ? 120 : 30, systems }) => {
+    const chosen = chosenBy("system", systems, electionSystems, ({ id }) => id)
+    const atRest = await idleBenchmark(chosen, seconds, say)
+    const failovers = idle ? [] : await failoverBenchmark(chosen, rounds, say)
     return {
       tables: [...(idle ? [] : [failoverTable(failovers)]), idleTable(atRest)],
       data: idle ? { idle: atRest } : { failovers, idle: atRest },
@@ -79,9 +83,9 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
     platformBenchmark({ checkouts, groups, joins: !idle, restSeconds: seconds, systems }, say),
   scale: ({ nodes, scenarios, seconds = 3 }) =>
     scaleBenchmark({ names: scenarios, size: nodes, restSeconds: seconds }, say),
-  shards: async ({ full, rounds = full ? 10 : 2, systems }) => {
+  shards: async ({ full, rounds = full ? 10 : 2, scenarios, systems }) => {
     const sizes = full ? [64, 640] : [64]
-    const { broken, ...data } = await shardsBenchmark({ rounds, sizes, systems }, say)
+    const { broken, ...data } = await shardsBenchmark({ rounds, scenarios, sizes, systems }, say)
     return { tables: shardsTables({ ...data, broken }), data, broken }
   }
 }

@@ -1,6 +1,6 @@
 /** One HTTP request to an engine's own API, for readiness checks and tests. */
 import { readFileSync } from "node:fs"
-import { request as httpRequest } from "node:http"
+import { type Agent, request as httpRequest } from "node:http"
 import { request as httpsRequest } from "node:https"
 
 /** Files of a TLS setup; paths of PEM files. */
@@ -26,6 +26,8 @@ export interface HttpQuestion {
   readonly headers?: Readonly<Record<string, string>>
   /** Server's certificate authority, and the client certificate when the server wants one. */
   readonly tls?: TlsFiles
+  /** Keeps connections open. Default: each request has a connection of its own. */
+  readonly agent?: Agent
   /** Milliseconds to wait for the whole answer. Default 2000. */
   readonly timeoutMillis?: number
 }
@@ -36,14 +38,14 @@ export interface HttpAnswer {
   readonly body: string
 }
 
-/** Asks once, on a connection of its own. Rejects when there is no answer in time. */
+/** Asks once. Rejects when there is no answer in time. */
 export const httpAnswer = (url: string, question: HttpQuestion = {}): Promise<HttpAnswer> =>
   new Promise((resolve, reject) => {
     const { body, tls, user } = question
     const secure = url.startsWith("https:")
     const request = (secure ? httpsRequest : httpRequest)(url, {
       method: question.method ?? "GET",
-      agent: false,
+      agent: question.agent ?? false,
       signal: AbortSignal.timeout(question.timeoutMillis ?? 2000),
       ...(user === undefined ? {} : { auth: `${user.username}:${user.password}` }),
       ...(body === undefined

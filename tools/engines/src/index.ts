@@ -78,5 +78,13 @@ export {
   type NewPlace,
   startChangingCluster
 } from "./changing/ChangingCluster.ts"
-export { natsRequest } from "./changing/natsRequest.ts"
 export { startWriter, type WriteReport } from "./changing/startWriter.ts"
+
+export { type Ask, askText, askWith } from "./client/Ask.ts"
+export { clientOf, type EngineKind } from "./client/clientOf.ts"
+export { type RaftClient } from "./client/EngineClient.ts"
+export { type EtcdClient, etcdClient } from "./client/etcd.ts"
+export { keptConnections } from "./client/keptConnections.ts"
+export { type NatsRequest, natsRequest, natsThrough } from "./client/nats.ts"
+export { type RedisSend, redisThrough } from "./client/redis.ts"
+export { type RqliteClient, rqliteClient } from "./client/rqlite.ts"

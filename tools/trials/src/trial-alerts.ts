@@ -9,21 +9,28 @@ import { Effect } from "effect"
 import { clusters, runAlertsTrial } from "./alerts/runAlertsTrial.ts"
 import { alertNames, panelQueries, platformAlerts } from "./alerts/shipped.ts"
 import { bundleAgent } from "./harness/bundleAgent.ts"
+import { chosenBy, orUsage } from "./harness/commandLine.ts"
+import { untilSignal } from "./harness/untilSignal.ts"
 
-const { job, only } = parseArgs({ options: { job: { type: "string" }, only: { type: "string" } } }).values
-const chosen = Object.entries(clusters).filter(([name]) => (job ?? name) === name)
-if (chosen.length === 0) {
-  console.error(`--job is leaders, slots or shards, not "${job}"`)
-  process.exit(2)
+const usage = "usage: npm run trial:alerts -- [--job leaders|slots|shards]... [--only PATTERN]"
+
+const readCommand = () => {
+  const { job, only } = parseArgs({
+    options: { job: { type: "string", multiple: true, default: [] }, only: { type: "string" } }
+  }).values
+  const chosen = chosenBy("job", job, Object.entries(clusters), ([name]) => name)
+  return { chosen, only: new RegExp(only ?? ""), isWhole: job.length === 0 && only === undefined }
 }
+
+const { chosen, isWhole, only } = orUsage(readCommand, usage)
 
 const reports = await Effect.gen(function* () {
   const bin = yield* bundleAgent
   const trials = chosen.map(([, start]) =>
-    Effect.scoped(Effect.flatMap(start(bin), (cluster) => runAlertsTrial(cluster, new RegExp(only ?? ""))))
+    Effect.scoped(Effect.flatMap(start(bin), (cluster) => runAlertsTrial(cluster, only)))
   )
   return yield* Effect.all(trials, { concurrency: "unbounded" })
-}).pipe(Effect.scoped, Effect.runPromise)
+}).pipe(Effect.scoped, untilSignal)
 const fired = new Set(reports.flatMap((report) => report.fired))
 const panels = new Set(reports.flatMap((report) => report.panels))
 console.log(`${fired.size} of ${alertNames.length} alerts fired for their faults`)
@@ -35,7 +42,6 @@ const untried = [
     .map((name) => `${name} has no fault`),
   ...panelQueries.filter(({ name }) => !panels.has(name)).map(({ name }) => `no data for ${name}`)
 ]
-const isWhole = job === undefined && only === undefined
 for (const line of [...reports.flatMap(({ broken }) => broken), ...(isWhole ? untried : [])]) {
   console.error(`BROKEN: ${line}`)
   process.exitCode = 1

@@ -11,7 +11,9 @@ import { type ChangingEngine, startChangingCluster, version } from "@coterie/too
 import { Effect } from "effect"
 
 import { bundleAgent } from "./harness/bundleAgent.ts"
+import { orUsage } from "./harness/commandLine.ts"
 import { markdownTable } from "./harness/table.ts"
+import { untilSignal } from "./harness/untilSignal.ts"
 import { makeAgents } from "./replace/Agents.ts"
 import { hubConfiguration, startLeafCluster } from "./replace/leafCluster.ts"
 import { mistakes } from "./replace/mistakes.ts"
@@ -49,16 +51,15 @@ const trial = Effect.fnUntraced(function* (engines: ReadonlyArray<Engine>) {
   const program = yield* bundleAgent
   const results = yield* Effect.forEach(engines, (engine) => tryEngine(program, engine))
   const writes = results.map(
-    ({ name, replacements: { acknowledged, failed, longestGapMillis, lost }, seconds, transfers }) =>
-      [
-        name,
-        `${Math.round(seconds)} s`,
-        acknowledged,
-        lost,
-        failed,
-        `${longestGapMillis} ms`,
-        `${transfers.longestGapMillis} ms`
-      ].map(String)
+    ({ name, replacements: { acknowledged, failed, longestGapMillis, lost }, seconds, transfers }) => [
+      name,
+      `${Math.round(seconds)} s`,
+      acknowledged,
+      lost,
+      failed,
+      `${longestGapMillis} ms`,
+      `${transfers.longestGapMillis} ms`
+    ]
   )
   const header = [
     "engine",
@@ -70,16 +71,17 @@ const trial = Effect.fnUntraced(function* (engines: ReadonlyArray<Engine>) {
     "longest gap in plain transfers"
   ]
   console.log(`${markdownTable(header, writes)}\n`)
-  const ofAgents = results.map(({ agents: { chores, leaderlessMillis, twoLeaders }, name }) =>
-    [name, chores, twoLeaders, `${(leaderlessMillis / 1000).toFixed(1)} s`].map(String)
-  )
+  const ofAgents = results.map(({ agents: { chores, leaderlessMillis, twoLeaders }, name }) => [
+    name,
+    chores,
+    twoLeaders,
+    `${(leaderlessMillis / 1000).toFixed(1)} s`
+  ])
   console.log(
     `${markdownTable(["engine", "edits and restarts of other agents", "two leaders", "longest time without a leader"], ofAgents)}\n`
   )
-  const rows = results.flatMap(({ made, name }) =>
-    made.map(({ coterie, engine, mistake }) => [name, mistake, engine, coterie])
-  )
-  console.log(markdownTable(["engine", "mistake", "the engine's own command", "Coterie"], rows))
+  const rows = results.flatMap(({ made, name }) => made.map((mistake) => [name].concat(mistake)))
+  console.log(markdownTable(["engine", "mistake", "Coterie"], rows))
   const failed = results.filter(
     ({ agents, lostByName, replacements, transfers }) =>
       replacements.lost + transfers.lost + lostByName + agents.chores + agents.twoLeaders > 0 ||
@@ -89,9 +91,13 @@ const trial = Effect.fnUntraced(function* (engines: ReadonlyArray<Engine>) {
   if (failed.length > 0) process.exitCode = 1
 }, Effect.scoped)
 
-const asked = process.argv.slice(2)
-const engines = all.filter((engine) => asked.length === 0 || asked.includes(engine))
-if (asked.length > engines.length) {
-  console.error(`usage: npm run trial:replace -- [${all.join("|")} ...]`)
-  process.exitCode = 2
-} else await Effect.runPromise(trial(engines))
+const usage = `usage: npm run trial:replace -- [${all.join("|")} ...]`
+
+const readEngines = (): ReadonlyArray<Engine> => {
+  const asked = process.argv.slice(2)
+  const unknown = asked.find((name) => !all.some((engine) => engine === name))
+  if (unknown !== undefined) throw new Error(`there is no engine "${unknown}"`)
+  return all.filter((engine) => asked.length === 0 || asked.includes(engine))
+}
+
+await untilSignal(trial(orUsage(readEngines, usage)))

@@ -1,7 +1,7 @@
 /**
- * `npm run trial:restart -- [--seed N] [PART ...]`: restarts all nodes of each cluster under a writer: with Coterie,
- * with and without agents, and with the usual script. The part `handovers` moves the primary under Sentinel instead.
- * Prints Markdown tables, and ends with 1 if Coterie has broken a demand.
+ * `npm run trial:restart -- [--seed N] [--handovers N] [PART ...]`: restarts all nodes of each cluster under a writer:
+ * with Coterie, with and without agents, and with the usual script. The part `handovers` moves the primary under
+ * Sentinel instead. Prints Markdown tables, and ends with 1 if Coterie has broken a demand.
  */
 import { parseArgs } from "node:util"
 
@@ -9,6 +9,7 @@ import { Cause, Duration, Effect, Random } from "effect"
 
 import { bundleAgent } from "./harness/bundleAgent.ts"
 import { orUsage } from "./harness/commandLine.ts"
+import { untilSignal } from "./harness/untilSignal.ts"
 import { wholeNumber } from "./harness/wholeNumber.ts"
 import { brokenBy, tryHandOvers } from "./restart/handOvers.ts"
 import { untilKilled, withCoterie, withScript } from "./restart/rounds.ts"
@@ -17,19 +18,23 @@ import { startSite } from "./restart/Site.ts"
 import { handOverTable, type RestartRow, restartTable } from "./restart/tables.ts"
 
 const parts = [...Object.keys(scenarios), "handovers"]
-const usage = `usage: npm run trial:restart -- [--seed N] [${parts.join("|")} ...]`
+const usage = `usage: npm run trial:restart -- [--seed N] [--handovers N] [${parts.join("|")} ...]`
 
 const readCommand = () => {
   const { positionals, values } = parseArgs({
-    options: { seed: { type: "string", default: "1" } },
+    options: { seed: { type: "string", default: "1" }, handovers: { type: "string", default: "20" } },
     allowPositionals: true
   })
   const unknown = positionals.find((part) => !parts.includes(part))
   if (unknown !== undefined) throw new Error(`there is no part "${unknown}"`)
-  return { seed: wholeNumber("seed", values.seed), chosen: positionals.length === 0 ? parts : positionals }
+  return {
+    seed: wholeNumber("seed", values.seed),
+    handOvers: wholeNumber("handovers", values.handovers),
+    chosen: positionals.length === 0 ? parts : positionals
+  }
 }
 
-const { chosen, seed } = orUsage(readCommand, usage)
+const { chosen, handOvers, seed } = orUsage(readCommand, usage)
 const rows: Array<RestartRow> = []
 const broken: Array<string> = []
 
@@ -85,7 +90,7 @@ const trial = Effect.gen(function* () {
   if (rows.length > 0) console.log(`${restartTable(rows)}\n`)
   if (chosen.includes("handovers")) {
     const engines = ["redis", "redis8", "valkey"] as const
-    const reports = yield* Effect.forEach(engines, (engine) => tryHandOvers(program, engine), {
+    const reports = yield* Effect.forEach(engines, (engine) => tryHandOvers(program, engine, handOvers), {
       concurrency: 3
     })
     console.log(`${handOverTable(reports.flat())}\n`)
@@ -95,4 +100,4 @@ const trial = Effect.gen(function* () {
   if (broken.length > 0) process.exitCode = 1
 })
 
-await Effect.runPromise(Effect.scoped(trial))
+await untilSignal(Effect.scoped(trial))

@@ -5,7 +5,7 @@
 import { setTimeout as sleep } from "node:timers/promises"
 
 import { CommandError } from "@coterie/tools-trials/harness/CommandError"
-import { markdownTable } from "@coterie/tools-trials/harness/table"
+import { markdownTable, whole } from "@coterie/tools-trials/harness/table"
 import { Effect } from "effect"
 
 import type { Burst, Steady, Strain } from "./callProcess.ts"
@@ -128,7 +128,6 @@ const brokenByBurst = ({ ends, failed }: BurstReport): ReadonlyArray<string> => 
     .map(({ role }) => `the ${role} renewed its leases late during ${burstCalls} calls at once`)
 ]
 
-const whole = (value: number): string => Math.round(value).toLocaleString("en")
 const megabytes = (bytes: number): string => `${whole(bytes / 1e6)} MB`
 
 /** The report for people. */

@@ -1,12 +1,11 @@
 /** Three replicas and three scheduled jobs, through a rolling deploy, crashes and a late clock. */
-import { type ChildProcess, spawn } from "node:child_process"
+import type { ChildProcess } from "node:child_process"
 import { join } from "node:path"
-import { createInterface } from "node:readline"
 
 import { startEtcdCluster, startPostgres, startRedisSetup } from "@coterie/tools-engines"
-import { boundToUs } from "@coterie/tools-trials/harness/boundToUs"
+import { scopedChild } from "@coterie/tools-trials/harness/children"
 import { markdownTable } from "@coterie/tools-trials/harness/table"
-import { waitFor } from "@coterie/tools-trials/shards/startCluster"
+import { waitFor } from "@coterie/tools-trials/harness/waiting"
 import { Effect, Fiber, Semaphore } from "effect"
 import { build } from "rolldown"
 
@@ -63,18 +62,16 @@ const makeReplicas = (common: Omit<ReplicaOptions, "jobs" | "lateMillis">) => {
     function* (jobs: ReadonlyArray<string>, lateMillis: number) {
       const replica = count++
       const options = JSON.stringify({ ...common, jobs, lateMillis } satisfies ReplicaOptions)
-      const [command, ...words] = [...boundToUs, process.execPath, join(folder, "cronReplica.js"), options]
-      const child = yield* Effect.acquireRelease(
-        Effect.sync(() => spawn(command, words, { stdio: ["ignore", "pipe", "inherit"] })),
-        (started) => Effect.sync(() => started.kill("SIGKILL"))
-      )
+      const child: ChildProcess = yield* scopedChild([process.execPath, join(folder, "cronReplica.js"), options], {
+        stdio: ["ignore", "pipe", "inherit"],
+        onLine: (line) => {
+          if (line === "up") alive.set(replica, child)
+          else events.push({ ...(JSON.parse(line) as CronLine), replica })
+        }
+      })
       child.once("close", (code) => {
         alive.delete(replica)
         if (code !== null && code !== 0) failures.push(`a replica of ${common.system} exited with ${code}`)
-      })
-      createInterface({ input: child.stdout }).on("line", (line) => {
-        if (line === "up") alive.set(replica, child)
-        else events.push({ ...(JSON.parse(line) as CronLine), replica })
       })
       yield* waitFor(() => (alive.has(replica) ? undefined : "a replica has not started"))
       return replica

@@ -1,7 +1,7 @@
 /** The data of every system: a counter per shard in PostgreSQL. A call raises it, and its value is the shard's position. */
 import { setTimeout as sleep } from "node:timers/promises"
 
-import { now } from "@coterie/tools-trials/shards/protocol"
+import { now } from "@coterie/tools-trials/harness/now"
 import { Pool } from "pg"
 
 import { report, type ServiceSettings } from "./protocol.ts"

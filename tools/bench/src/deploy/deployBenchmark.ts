@@ -3,7 +3,7 @@
  * own cluster.
  */
 import { bundleProgram } from "@coterie/tools-trials/harness/bundleProgram"
-import { CommandError } from "@coterie/tools-trials/harness/CommandError"
+import { chosenBy } from "@coterie/tools-trials/harness/commandLine"
 import { Effect } from "effect"
 
 import type { ScenarioName, SystemName } from "./core/missedGoals.ts"
@@ -26,16 +26,10 @@ const systemNames = ["standbys", "no-state", "effect"] as const
 /** One service, and what happens to it. */
 type Run = readonly [SystemName, ReadonlyArray<ScenarioName>]
 
-const select = <Name extends string>(flag: string, all: ReadonlyArray<Name>, wanted: ReadonlyArray<string>) => {
-  const unknown = wanted.find((name) => !all.some((known) => known === name))
-  if (unknown !== undefined) throw new CommandError(`--${flag} is one of ${all.join(", ")}, not "${unknown}"`)
-  return all.filter((name) => wanted.length === 0 || wanted.includes(name))
-}
-
 /** Throws `CommandError` for an unknown name, before anything starts. */
 export const deployBenchmark = (options: DeployOptions, say: (line: string) => void): Promise<DeployReport> => {
-  const parts = select("scenario", [...scenarioNames, "rest"], options.scenarios)
-  const systems = select("system", systemNames, options.systems)
+  const parts = chosenBy("scenario", options.scenarios, [...scenarioNames, "rest"])
+  const systems = chosenBy("system", options.systems, systemNames)
   const names = scenarioNames.filter((name) => parts.includes(name))
   const runs = names.length === 0 ? [] : systems.map((system): Run => [system, names])
   if (systems.includes("standbys") && names.includes("kill")) runs.push(["nothing-to-load", ["kill"]])

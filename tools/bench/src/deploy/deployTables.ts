@@ -1,5 +1,5 @@
 /** The report of the benchmark for people, in the form that docs/benchmarks.md has. */
-import { markdownTable } from "@coterie/tools-trials/harness/table"
+import { markdownTable, whole } from "@coterie/tools-trials/harness/table"
 
 import type { DeployRow, ScenarioName, SystemName } from "./core/missedGoals.ts"
 import type { RestRow } from "./costAtRest.ts"
@@ -21,8 +21,6 @@ const systemTitles: Readonly<Record<SystemName, string>> = {
   effect: "Effect Cluster",
   "nothing-to-load": "Coterie, nothing to load"
 }
-
-const whole = (count: number): string => Math.round(count).toLocaleString("en")
 
 const duration = (millis: number): string => {
   if (millis === Infinity) return "never answered"

@@ -1,7 +1,7 @@
 /** One system goes through the scenarios, one after the other, while its clients call. */
 
 import { PollTimeout } from "@coterie/tools-engines"
-import { now } from "@coterie/tools-trials/shards/protocol"
+import { now } from "@coterie/tools-trials/harness/now"
 
 import { figuresOf } from "./core/figures.ts"
 import type { DeployRow, ScenarioName, SystemName } from "./core/missedGoals.ts"

@@ -1,5 +1,6 @@
 /** The clients of one process. They keep their pace whatever the answers do, as independent users would. */
-import { now } from "@coterie/tools-trials/shards/protocol"
+
+import { now } from "@coterie/tools-trials/harness/now"
 
 import { report, timeoutMillis } from "./protocol.ts"
 

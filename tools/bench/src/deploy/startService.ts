@@ -1,6 +1,6 @@
 /** One system's service: its processes, its own PostgreSQL server, and what the processes report. */
 import { freePorts, pollUntil, type Postgres, startPostgres } from "@coterie/tools-engines"
-import { now } from "@coterie/tools-trials/shards/protocol"
+import { now } from "@coterie/tools-trials/harness/now"
 import { Effect } from "effect"
 
 import { ShardProcesses } from "../shards/ShardProcesses.ts"

@@ -1,42 +1,21 @@
 /** Failover of etcd's own Raft, measured as for our contenders: from the fault until another member says that it leads. */
-import { type EngineNode, httpAnswer, pollUntil, startEtcdCluster } from "@coterie/tools-engines"
+import { askWith, type EngineNode, etcdClient, pollUntil, startEtcdCluster } from "@coterie/tools-engines"
 import type { Exit } from "@coterie/tools-trials/election/contenderCluster"
 import type { FailoverTiming } from "@coterie/tools-trials/election/settings"
 import { Duration, Effect } from "effect"
 
-const status = async (node: EngineNode): Promise<{ readonly member: string; readonly leader: string }> => {
-  const { body } = await httpAnswer(`${node.url}/v3/maintenance/status`, {
-    method: "POST",
-    body: "{}",
-    timeoutMillis: 300
-  })
-  const parsed = JSON.parse(body) as { header?: { member_id?: string }; leader?: string }
-  return { member: parsed.header?.member_id ?? "", leader: parsed.leader ?? "0" }
-}
+const client = etcdClient(askWith({ timeoutMillis: 300 }))
 
-/** The members that say of themselves that they lead. */
-const leaders = async (nodes: ReadonlyArray<EngineNode>): Promise<ReadonlyArray<EngineNode>> => {
-  const claims = await Promise.all(
-    nodes.map(async (node) => {
-      const { leader, member } = await status(node).catch(() => ({ member: "", leader: "0" }))
-      return leader !== "0" && leader === member ? [node] : []
-    })
-  )
-  return claims.flat()
-}
-
+/** Waits until exactly one member says that it leads. */
 const oneLeader = async (nodes: ReadonlyArray<EngineNode>): Promise<EngineNode> => {
-  let found: ReadonlyArray<EngineNode> = []
-  await pollUntil(
-    async () => {
-      found = await leaders(nodes)
-      return found.length === 1 ? undefined : `${found.length} leaders`
-    },
-    { timeoutMillis: 30_000, intervalMillis: 2 }
-  )
-  const [leader] = found
-  if (leader === undefined) throw new Error("etcd has no leader")
-  return leader
+  let leaders: ReadonlyArray<EngineNode> = []
+  const look = async () => {
+    const claims = await Promise.all(nodes.map((node) => client.leads(node).catch(() => false)))
+    leaders = nodes.filter((_, index) => claims[index] === true)
+    return leaders.length === 1 ? undefined : `${leaders.length} leaders`
+  }
+  await pollUntil(look, { timeoutMillis: 30_000, intervalMillis: 2 })
+  return leaders[0] as EngineNode
 }
 
 const hurt = (node: EngineNode, exit: Exit): Effect.Effect<void> =>

@@ -9,7 +9,7 @@ import { markdownTable } from "@coterie/tools-trials/harness/table"
 import { Effect } from "effect"
 
 import { etcdFailovers } from "./etcdFailover.ts"
-import { type ElectionSystem, electionSystems } from "./systems.ts"
+import type { ElectionSystem } from "./systems.ts"
 
 /** Failovers of one kind on one side. */
 export interface FailoverRow {
@@ -62,8 +62,11 @@ const row = (system: ElectionSystem, exit: Exit, rounds: number) =>
   })
 
 /** Runs `rounds` failovers of each kind on each side, and says each row as it comes. */
-export const failoverBenchmark = (rounds: number, say: (line: string) => void): Promise<ReadonlyArray<FailoverRow>> => {
-  const systems = electionSystems("bench election")
+export const failoverBenchmark = (
+  systems: ReadonlyArray<ElectionSystem>,
+  rounds: number,
+  say: (line: string) => void
+): Promise<ReadonlyArray<FailoverRow>> => {
   const cases = exits.flatMap((exit) => systems.map((system) => ({ exit, system })))
   return Effect.runPromise(
     Effect.forEach(cases, ({ exit, system }) =>

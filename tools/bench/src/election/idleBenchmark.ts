@@ -11,7 +11,7 @@ import { markdownTable } from "@coterie/tools-trials/harness/table"
 import { Duration, Effect } from "effect"
 
 import { processCost, processTree } from "../harness/processCost.ts"
-import { type ElectionSystem, electionSystems } from "./systems.ts"
+import type { ElectionSystem } from "./systems.ts"
 
 /** What one system costs; rates are means over its three processes. */
 export interface IdleRow {
@@ -85,9 +85,13 @@ const row = (system: ElectionSystem, seconds: number) =>
   })
 
 /** Measures every system for a while, and says which one is being measured. */
-export const idleBenchmark = (seconds: number, say: (line: string) => void): Promise<ReadonlyArray<IdleRow>> =>
+export const idleBenchmark = (
+  systems: ReadonlyArray<ElectionSystem>,
+  seconds: number,
+  say: (line: string) => void
+): Promise<ReadonlyArray<IdleRow>> =>
   Effect.runPromise(
-    Effect.forEach(electionSystems("bench election, idle"), (system) =>
+    Effect.forEach(systems, (system) =>
       Effect.andThen(
         Effect.sync(() => say(`idle for ${seconds} s: ${system.name}`)),
         row(system, seconds)

@@ -1,10 +1,7 @@
 /** The stores that `LeaseElection` is measured over, each started for one measurement. */
-import { mkdtempSync, rmSync } from "node:fs"
-import { tmpdir } from "node:os"
 import { join } from "node:path"
 
 import {
-  type EngineName,
   type EngineNode,
   type EngineStartError,
   startEtcdCluster,
@@ -12,6 +9,7 @@ import {
   startRqliteCluster
 } from "@coterie/tools-engines"
 import type { FailoverTiming, LeaseStorePlace } from "@coterie/tools-trials/election/settings"
+import { tempDirectory } from "@coterie/tools-trials/harness/directories"
 import { Duration, Effect, type Scope } from "effect"
 
 /** A running store. */
@@ -24,8 +22,8 @@ export interface RunningStore {
 /** A store by the name that tables give it. */
 export interface BenchmarkStore {
   readonly name: string
-  /** The engine that must be installed; undefined for none. */
-  readonly engine: EngineName | undefined
+  /** Its name for `--system`. */
+  readonly id: string
   start(timing: FailoverTiming): Effect.Effect<RunningStore, EngineStartError, Scope.Scope>
 }
 
@@ -35,12 +33,9 @@ const urlsOf = (nodes: ReadonlyArray<EngineNode>) => nodes.map(({ url }) => url)
 export const benchmarkStores: ReadonlyArray<BenchmarkStore> = [
   {
     name: "SQLite file",
-    engine: undefined,
+    id: "sqlite",
     start: () =>
-      Effect.acquireRelease(
-        Effect.sync(() => mkdtempSync(join(tmpdir(), "coterie-lease-"))),
-        (folder) => Effect.sync(() => rmSync(folder, { recursive: true, force: true }))
-      ).pipe(
+      tempDirectory("lease").pipe(
         Effect.map((folder) => ({
           place: { system: "sqlite", path: join(folder, "lease.sqlite") },
           nodes: []
@@ -49,7 +44,7 @@ export const benchmarkStores: ReadonlyArray<BenchmarkStore> = [
   },
   {
     name: "rqlite",
-    engine: "rqlite",
+    id: "rqlite",
     start: ({ leaseMillis }) =>
       startRqliteCluster({
         raftTimeout: Duration.millis(leaseMillis),
@@ -58,7 +53,7 @@ export const benchmarkStores: ReadonlyArray<BenchmarkStore> = [
   },
   {
     name: "etcd",
-    engine: "etcd",
+    id: "etcd",
     start: ({ heartbeatMillis, leaseMillis }) =>
       startEtcdCluster({
         heartbeatInterval: Duration.millis(heartbeatMillis),
@@ -67,7 +62,7 @@ export const benchmarkStores: ReadonlyArray<BenchmarkStore> = [
   },
   {
     name: "PostgreSQL",
-    engine: "postgres",
+    id: "postgres",
     start: () => Effect.map(startPostgres(), ({ node, url }) => ({ place: { system: "postgres", url }, nodes: [node] }))
   }
 ]

@@ -1,7 +1,9 @@
 /** A child process that says when it is ready, and then answers each order with one message. */
-import { type ChildProcess, fork } from "node:child_process"
+import type { ChildProcess } from "node:child_process"
 import { once } from "node:events"
+import { fileURLToPath } from "node:url"
 
+import { node, scopedChild } from "@coterie/tools-trials/harness/children"
 import { Effect, type Scope } from "effect"
 
 /** A program that is running. */
@@ -16,10 +18,9 @@ export const forkProgram = Effect.fnUntraced(function* <Order extends object>(
   settings: object
 ): Effect.fn.Return<Program<Order>, never, Scope.Scope> {
   const argument = JSON.stringify(settings)
-  const child = yield* Effect.acquireRelease(
-    Effect.sync(() => fork(module, [argument])),
-    (started) => Effect.sync(() => started.kill("SIGKILL"))
-  )
+  const child = yield* scopedChild([...node, fileURLToPath(module), argument], {
+    stdio: ["ignore", "inherit", "inherit", "ipc"]
+  })
   const died = signalOfExit(child, `the process has ended: ${argument}`)
   const reply = <A>() => Effect.promise(async () => (await once(child, "message", { signal: died }))[0] as A)
   yield* reply()

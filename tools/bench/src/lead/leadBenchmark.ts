@@ -2,13 +2,13 @@
  * `coterie lead` beside `etcdctl lock`, on one etcd, around a shell script that starts children. Needs root, for the
  * cut.
  */
-import { spawn } from "node:child_process"
 import { readFileSync } from "node:fs"
 
-import { locate, pollUntil, startEtcdCluster } from "@coterie/tools-engines"
-import { boundToUs } from "@coterie/tools-trials/harness/boundToUs"
+import { locate, startEtcdCluster } from "@coterie/tools-engines"
 import { bundleAgent } from "@coterie/tools-trials/harness/bundleAgent"
-import { markdownTable } from "@coterie/tools-trials/harness/table"
+import { startChild } from "@coterie/tools-trials/harness/children"
+import { markdownTable, seconds } from "@coterie/tools-trials/harness/table"
+import { waitUntil } from "@coterie/tools-trials/harness/waiting"
 import { startWan, type Wan } from "@coterie/tools-wan"
 import { Effect } from "effect"
 
@@ -29,15 +29,15 @@ const isRunning = (pid: number): boolean => {
 }
 
 /** Starts a wrapper. It and what is left of its script are killed with the scope. */
-const startWrapper = ([program = "", ...words]: ReadonlyArray<string>) =>
+const startWrapper = (command: ReadonlyArray<string>) =>
   Effect.acquireRelease(
     Effect.sync(() => {
-      const child = spawn(program, [...words, "--", ...script], { stdio: ["ignore", "pipe", "ignore"] })
-      const run = { child, startedAt: Number.NaN, pids: [] as Array<number> }
-      child.stdout.on("data", (text) => {
-        const pids = /runs (.*)/.exec(String(text))?.[1]?.split(" ").map(Number) ?? []
+      const onLine = (line: string) => {
+        const pids = /runs (.*)/.exec(line)?.[1]?.split(" ").map(Number) ?? []
         if (pids.length > 0) Object.assign(run, { startedAt: performance.now(), pids })
-      })
+      }
+      const child = startChild([...command, "--", ...script], { stdio: ["ignore", "pipe", "ignore"], onLine })
+      const run = { child, startedAt: Number.NaN, pids: [] as Array<number> }
       return run
     }),
     ({ child, pids }) =>
@@ -48,11 +48,7 @@ const startWrapper = ([program = "", ...words]: ReadonlyArray<string>) =>
   )
 
 const untilStarted = (run: { readonly pids: ReadonlyArray<number> }) =>
-  Effect.promise(() =>
-    pollUntil(() => (run.pids.length > 0 ? undefined : "the script has not started"), {
-      timeoutMillis: 120_000
-    })
-  )
+  waitUntil("the start of the script", () => run.pids.length > 0)
 
 interface Place {
   readonly program: string
@@ -75,7 +71,7 @@ const runRound = Effect.fnUntraced(function* (
     [locate("etcdctl") ?? "etcdctl", `--endpoints=${etcd}`, "lock", `--ttl=${leaseSeconds}`, name]
   ]
   const startOn = (node: number) =>
-    Effect.forEach(commands, (words) => startWrapper([...wan.node(node).execPrefix, ...boundToUs, ...words]))
+    Effect.forEach(commands, (words) => startWrapper([...wan.node(node).execPrefix, ...words]))
   const first = yield* startOn(0)
   yield* Effect.forEach(first, untilStarted)
   const next = yield* startOn(1)
@@ -100,8 +96,6 @@ const runRound = Effect.fnUntraced(function* (
     stillRuns: first[index]?.pids.some(isRunning) === true
   }))
 }, Effect.scoped)
-
-const seconds = (millis: number): string => `${(millis / 1000).toFixed(1)} s`
 
 /** Runs each fault `rounds` times. */
 export const leadBenchmark = (

@@ -1,11 +1,9 @@
 /** One harness process, as the driver sees it. */
-import { type ChildProcessByStdio, spawn } from "node:child_process"
+import type { ChildProcess } from "node:child_process"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
-import { createInterface } from "node:readline"
-import type { Readable, Writable } from "node:stream"
 
-import { boundToUs } from "@coterie/tools-trials/harness/boundToUs"
+import { startChild } from "@coterie/tools-trials/harness/children"
 import { Schema } from "effect"
 
 import { Events, type Request, type Sighting, Stats } from "./protocol.ts"
@@ -32,21 +30,15 @@ interface Waiting {
 
 /** A running harness. */
 export class HarnessProcess {
-  readonly #child: ChildProcessByStdio<Writable, Readable, null>
+  readonly #child: ChildProcess
   readonly #waiting = new Map<number, Waiting>()
   readonly #gone: Promise<void>
   #lastId = 0
 
   /** Starts a program that speaks the protocol. */
   constructor(command: ReadonlyArray<string>) {
-    const words = [...boundToUs, ...command]
-    this.#child = spawn(words[0] ?? "", words.slice(1), {
-      stdio: ["pipe", "pipe", "inherit"],
-      env: environment
-    })
-    // Of a harness that was killed while it was being told something; `exit` tells those who wait.
-    this.#child.stdin.on("error", () => {})
-    createInterface({ input: this.#child.stdout }).on("line", (line) => this.#hear(line))
+    const onLine = (line: string) => this.#hear(line)
+    this.#child = startChild(command, { stdio: ["pipe", "pipe", "inherit"], env: environment, onLine })
     this.#gone = new Promise((resolve) => {
       const gone = (what: string) => {
         for (const { reject } of this.#waiting.values()) reject(new Error(`the harness is gone: ${what}`))
@@ -79,7 +71,7 @@ export class HarnessProcess {
         }
       }
       this.#waiting.set(id, { resolve: settled(resolve), reject: settled(reject) })
-      this.#child.stdin.write(`${JSON.stringify({ id, ...request })}\n`)
+      this.#child.stdin?.write(`${JSON.stringify({ id, ...request })}\n`)
     })
   }
 

@@ -1,5 +1,6 @@
 /** `SwimMembership` beside hashicorp/memberlist: the same scenarios, nodes and protocol of the harness, in turns. */
 import { CommandError } from "@coterie/tools-trials/harness/CommandError"
+import { chosenBy } from "@coterie/tools-trials/harness/commandLine"
 
 import { Cluster } from "./Cluster.ts"
 import { machineLoad, machineName } from "./kernel.ts"
@@ -61,13 +62,8 @@ export const membershipBenchmark = async (
 }
 
 const chooseScenarios = ({ names, nodes }: MembershipOptions): ReadonlyArray<Scenario> => {
-  const unknown = names.find((name) => !scenarios.some((scenario) => scenario.name === name))
-  if (unknown !== undefined) {
-    const known = scenarios.map(({ name }) => name).join(", ")
-    throw new CommandError(`no scenario "${unknown}" of membership; there are ${known}`)
-  }
   if (nodes !== undefined && nodes < 4) throw new CommandError(`--nodes must be at least 4, not ${nodes}`)
-  return scenarios.filter(({ name }) => names.length === 0 || names.includes(name))
+  return chosenBy("scenario", names, scenarios, ({ name }) => name)
 }
 
 /** One round on a fresh cluster; what goes wrong is a result, too. */

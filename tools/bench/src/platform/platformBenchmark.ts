@@ -1,13 +1,12 @@
 /** What the agents of a platform cost beside their replicas: at the start, at rest, and while a node joins. */
 import { execFileSync } from "node:child_process"
-import { existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs"
-import { tmpdir } from "node:os"
+import { existsSync, symlinkSync } from "node:fs"
 import { join, resolve } from "node:path"
 
-import { engines, locate, missingFor } from "@coterie/tools-engines"
-import { bundleProgram } from "@coterie/tools-trials/harness/bundleProgram"
+import { engines, locate } from "@coterie/tools-engines"
 import { CommandError } from "@coterie/tools-trials/harness/CommandError"
-import { runIsolated } from "@coterie/tools-trials/harness/runIsolated"
+import { oneOf, requireNamespaces } from "@coterie/tools-trials/harness/commandLine"
+import { makeRunner } from "@coterie/tools-trials/harness/runPlans"
 import { untilSignal } from "@coterie/tools-trials/harness/untilSignal"
 import { type EngineName, engineNames } from "@coterie/tools-trials/replicas/core/planSeed"
 import { Effect } from "effect"
@@ -49,8 +48,7 @@ export const platformBenchmark = async (
   { checkouts, groups, joins, restSeconds, systems }: PlatformOptions,
   say: (line: string) => void
 ): Promise<BenchmarkReport> => {
-  const missing = missingFor("network-namespaces")
-  if (missing !== undefined) throw new CommandError(`the benchmark needs network namespaces: ${missing}`)
+  requireNamespaces()
   const plans = (systems.length === 0 ? ["etcd"] : systems)
     .map(engineNamed)
     .flatMap((engine) => (groups === undefined ? [1, 24, 60] : [groups]).map((size) => ({ engine, groups: size })))
@@ -78,8 +76,7 @@ export const platformBenchmark = async (
 }
 
 const engineNamed = (given: string): EngineName => {
-  const engine = engineNames.find((name) => name === given)
-  if (engine === undefined) throw new CommandError(`--system is ${engineNames.join(" or ")}, not "${given}"`)
+  const engine = oneOf("system", given, engineNames)
   if (locate(engine) === undefined) throw new CommandError(`${engine} is missing; run npm run engines:install`)
   return engine
 }
@@ -92,18 +89,25 @@ const buildExecutable = (checkout: string): string => {
 
 /** The agents' logs are kept if the run fails. */
 const runPlatform = Effect.fnUntraced(function* (plan: Omit<PlatformJob, "folder">) {
-  const driver = yield* bundleProgram(new URL("platformProcess.ts", import.meta.url))
-  const folder = mkdtempSync(join(tmpdir(), "coterie-platform-"))
-  const job: PlatformJob = { ...plan, folder }
-  // The host finds the engine on its PATH.
-  symlinkSync(locate(plan.engine) ?? "missing", join(folder, engines[plan.engine].binary))
-  const command = [`PATH=${folder}:${process.env["PATH"]}`, ...variables, process.execPath, driver, JSON.stringify(job)]
-  const log = yield* runIsolated(command, folder, (5 * patienceSeconds + plan.restSeconds) / 60)
-  const file = join(folder, "phases.json")
-  const phases = existsSync(file) ? (JSON.parse(readFileSync(file, "utf8")) as ReadonlyArray<Phase>) : []
-  const last = phases.at(-1)
-  if (last?.name !== (plan.joins ? "join" : "status") || last.unfinished !== undefined)
-    return { phases, failure: `the run is incomplete, and its logs are in ${folder}. ${log}`.trim() }
-  rmSync(folder, { recursive: true })
-  return { phases, failure: undefined }
+  const run = yield* makeRunner<typeof plan & { readonly seed: number }, ReadonlyArray<Phase>>({
+    trial: "platform",
+    seedProcess: new URL("platformProcess.ts", import.meta.url),
+    prepare: (_, folder) => {
+      // The host finds the engine on its PATH.
+      symlinkSync(locate(plan.engine) ?? "missing", join(folder, engines[plan.engine].binary))
+      return {
+        job: { ...plan, folder } satisfies PlatformJob,
+        variables: [`PATH=${folder}:${process.env["PATH"]}`, ...variables],
+        minutes: (5 * patienceSeconds + plan.restSeconds) / 60
+      }
+    },
+    judge: (phases) => {
+      const last = phases.at(-1)
+      return last?.name === (plan.joins ? "join" : "status") && last.unfinished === undefined
+        ? []
+        : ["the run is incomplete"]
+    }
+  })
+  const { failures, folder, history = [] } = yield* run({ ...plan, seed: 1 })
+  return { phases: history, failure: failures.length === 0 ? undefined : `${failures.join()}; see ${folder}/seed.log` }
 }, Effect.scoped)

@@ -1,5 +1,5 @@
 /**
- * The process of one run, inside its namespaces. Its argument is a `PlatformJob` as JSON. It writes `phases.json` into
+ * The process of one run, inside its namespaces. Its argument is a `PlatformJob` as JSON. It writes `history.json` into
  * the job's folder.
  */
 import { execFileSync } from "node:child_process"
@@ -65,7 +65,7 @@ const measure = async (name: Phase["name"], run: () => Promise<Pick<Phase, "comm
   const after = await readNodes()
   const costs = after.map(({ term: _term, ...now }, index) => costSince(before[index], now))
   phases.push({ name, seconds, nodes: costs, term: Math.max(...after.map(({ term }) => term)), ...outcome })
-  fs.writeFileSync(join(folder, "phases.json"), JSON.stringify(phases))
+  fs.writeFileSync(join(folder, "history.json"), JSON.stringify(phases))
   if (outcome.unfinished !== undefined) process.exit()
 }
 

@@ -1,5 +1,5 @@
 /** Measures how the cost grows with the size of a deployment. */
-import { markdownTable } from "@coterie/tools-trials/harness/table"
+import { markdownTable, whole } from "@coterie/tools-trials/harness/table"
 import { Effect } from "effect"
 
 import type { BenchmarkReport } from "../harness/BenchmarkReport.ts"
@@ -24,7 +24,7 @@ export const scaleBenchmark = async (
   const chosen = (names.length > 0 ? names : Object.keys(axes)).map((name) => ({ name, axis: axisOf(name) }))
   const measureAxis = Effect.fnUntraced(function* ({ axis, name }: (typeof chosen)[number]) {
     const runs = yield* Effect.forEach(onlySize === undefined ? axis.sizes : [onlySize], (size) => {
-      say(`${name}: ${counted(size)} ${axis.unit}`)
+      say(`${name}: ${whole(size)} ${axis.unit}`)
       return Effect.map(measure(name, { size, restSeconds }), (phases) => ({ size, phases }))
     })
     return { name, axis, rows: withGrowth(runs) }
@@ -34,7 +34,7 @@ export const scaleBenchmark = async (
     tables: results.map(({ axis, name, rows }) => `${name}: ${axis.runsOn}\n\n${tableOf(axis, rows)}`),
     data: Object.fromEntries(results.map(({ name, rows }) => [name, rows])),
     broken: results.flatMap(({ name, rows }) =>
-      rows.flatMap((row) => missedTargets(row).map((miss) => `${name}, ${row.name} at ${counted(row.size)}: ${miss}`))
+      rows.flatMap((row) => missedTargets(row).map((miss) => `${name}, ${row.name} at ${whole(row.size)}: ${miss}`))
     )
   }
 }
@@ -45,19 +45,17 @@ const measure = (name: string, run: AxisRun): Effect.Effect<ReadonlyArray<Phase>
     Effect.scoped
   )
 
-const counted = (amount: number): string => Math.round(amount).toLocaleString("en")
-
 const tableOf = ({ unit }: Axis, rows: ReadonlyArray<ScaleRow>): string =>
   markdownTable(
     [unit, "phase", "took", "CPU", "growth", "memory", "longest stall", "note"],
     rows.map(({ cpuMillis, growth, memoryBytes, name, note = "", seconds, size, stallMillis }) => [
-      counted(size),
+      whole(size),
       name,
       `${seconds.toFixed(1)} s`,
-      `${cpuMillis < 10 ? cpuMillis.toFixed(1) : counted(cpuMillis)} ms`,
+      `${cpuMillis < 10 ? cpuMillis.toFixed(1) : whole(cpuMillis)} ms`,
       growth === undefined ? "" : `${growth.toFixed(1)} x`,
-      `${counted(memoryBytes / 1e6)} MB`,
-      stallMillis === undefined ? "" : `${counted(stallMillis)} ms`,
+      `${whole(memoryBytes / 1e6)} MB`,
+      stallMillis === undefined ? "" : `${whole(stallMillis)} ms`,
       note
     ])
   )

@@ -1,10 +1,9 @@
 /** Processes that share shards among them, watched while some of them go. */
-import { type ChildProcess, spawn } from "node:child_process"
+import type { ChildProcess } from "node:child_process"
 import { once } from "node:events"
-import { createInterface } from "node:readline"
 
 import { pollUntil } from "@coterie/tools-engines"
-import { boundToUs } from "@coterie/tools-trials/harness/boundToUs"
+import { killChild, node, startChild } from "@coterie/tools-trials/harness/children"
 
 import type { OwnedShards } from "./settings.ts"
 
@@ -51,11 +50,6 @@ export class ShardProcesses {
     return [...this.#members.values()].flatMap(({ process: child }) => child.pid ?? [])
   }
 
-  /** The names of the processes, the oldest first. */
-  get names(): ReadonlyArray<string> {
-    return [...this.#members.keys()]
-  }
-
   /** How often a process has begun to serve a shard. */
   get starts(): number {
     return this.#starts
@@ -63,23 +57,17 @@ export class ShardProcesses {
 
   /** Starts a process. */
   start(name: string): void {
-    const [program = "", ...args] = [
-      ...boundToUs,
-      process.execPath,
-      "--conditions=@coterie/source",
-      ...this.#command(name)
-    ]
-    const child = spawn(program, args, { stdio: ["ignore", "pipe", "ignore"] })
-    const member: Member = { process: child, owned: new Set(), coordinates: false }
-    this.#members.set(name, member)
-    createInterface({ input: child.stdout }).on("line", (line) => {
+    const onLine = (line: string): void => {
       if (!line.startsWith('{"owned"')) return this.#onLine(name, line)
       const { coordinates = false, owned } = JSON.parse(line) as OwnedShards
       this.#starts += owned.filter((shard) => !member.owned.has(shard)).length
       member.owned = new Set(owned)
       this.#changedAt = performance.now()
       member.coordinates = coordinates
-    })
+    }
+    const child = startChild([...node, ...this.#command(name)], { stdio: ["ignore", "pipe", "ignore"], onLine })
+    const member: Member = { process: child, owned: new Set(), coordinates: false }
+    this.#members.set(name, member)
   }
 
   /** Waits until every shard has one owner, every process at least this part of its share, and nothing moves any more. */
@@ -125,16 +113,7 @@ export class ShardProcesses {
 
   /** Ends all processes. */
   async close(): Promise<void> {
-    await Promise.all(
-      [...this.#members.values()].map(
-        ({ process: child }) =>
-          new Promise<void>((resolve) => {
-            if (child.exitCode !== null || child.signalCode !== null) return resolve()
-            child.once("exit", () => resolve())
-            child.kill("SIGKILL")
-          })
-      )
-    )
+    await Promise.all([...this.#members.values()].map(({ process }) => killChild(process)))
   }
 
   #until(isTrue: () => boolean, intervalMillis: number): Promise<void> {

@@ -1,5 +1,5 @@
+import { chosenBy } from "@coterie/tools-trials/harness/commandLine"
 /** Shards beside Effect's own cluster: how soon they run elsewhere when a process goes. */
-import { CommandError } from "@coterie/tools-trials/harness/CommandError"
 import { percentile } from "@coterie/tools-trials/harness/latencies"
 import { markdownTable } from "@coterie/tools-trials/harness/table"
 import { Effect } from "effect"
@@ -23,14 +23,16 @@ export interface ShardsReport {
 }
 
 const kinds: ReadonlyArray<{
+  /** Its name for `--scenario`. */
+  readonly id: string
   readonly what: string
   readonly coordinates: boolean
   readonly signal: Departure
 }> = [
-  { what: "SIGTERM", coordinates: false, signal: "SIGTERM" },
-  { what: "`kill -9`", coordinates: false, signal: "SIGKILL" },
-  { what: "SIGTERM, coordinator's process", coordinates: true, signal: "SIGTERM" },
-  { what: "`kill -9`, coordinator's process", coordinates: true, signal: "SIGKILL" }
+  { id: "stop", what: "SIGTERM", coordinates: false, signal: "SIGTERM" },
+  { id: "kill", what: "`kill -9`", coordinates: false, signal: "SIGKILL" },
+  { id: "stop-coordinator", what: "SIGTERM, coordinator's process", coordinates: true, signal: "SIGTERM" },
+  { id: "kill-coordinator", what: "`kill -9`, coordinator's process", coordinates: true, signal: "SIGKILL" }
 ]
 
 /**
@@ -48,10 +50,15 @@ const timeDeparture = Effect.fnUntraced(function* (
   return yield* Effect.promise(() => processes.departure(processes.find(coordinates), signal))
 }, Effect.scoped)
 
-const departures = Effect.fnUntraced(function* (system: ShardSystem, shards: number, rounds: number) {
+const departures = Effect.fnUntraced(function* (
+  system: ShardSystem,
+  chosen: typeof kinds,
+  shards: number,
+  rounds: number
+) {
   const rows: Array<DepartureRow> = []
   // Effect's cluster has no coordinator.
-  for (const { coordinates, signal, what } of system.coordinates ? kinds : kinds.slice(0, 2)) {
+  for (const { coordinates, signal, what } of chosen.filter((kind) => system.coordinates || !kind.coordinates)) {
     const times = yield* Effect.replicateEffect(timeDeparture(system, shards, coordinates, signal), rounds)
     rows.push({
       what,
@@ -68,22 +75,22 @@ interface ShardsOptions {
   readonly rounds: number
   /** The numbers of shards to measure. */
   readonly sizes: ReadonlyArray<number>
-  /** None for all. */
+  /** None for all, in both lists. */
+  readonly scenarios: ReadonlyArray<string>
   readonly systems: ReadonlyArray<string>
 }
 
 /** Measures each chosen system with each number of shards. */
 export const shardsBenchmark = async (
-  { rounds, sizes, systems }: ShardsOptions,
+  { rounds, scenarios, sizes, systems }: ShardsOptions,
   say: (line: string) => void
 ): Promise<ShardsReport> => {
-  const known = shardSystems.map(({ id }) => id)
-  if (systems.some((id) => !known.includes(id))) throw new CommandError(`--system must be one of ${known.join(", ")}`)
-  const chosen = shardSystems.filter(({ id }) => systems.length === 0 || systems.includes(id))
+  const chosen = chosenBy("system", systems, shardSystems, ({ id }) => id)
+  const chosenKinds = chosenBy("scenario", scenarios, kinds, ({ id }) => id)
   const rows: Array<DepartureRow> = []
   for (const shards of sizes) {
     for (const system of chosen) {
-      const found = await Effect.runPromise(departures(system, shards, rounds))
+      const found = await Effect.runPromise(departures(system, chosenKinds, shards, rounds))
       for (const { longestMillis, what } of found)
         say(`${system.name}, ${shards} shards, ${what}: ${longestMillis.toFixed(0)} ms at most`)
       rows.push(...found)

@@ -1,10 +1,9 @@
 /** What shards are compared with, each as three processes on loopback. */
-import { mkdtempSync, rmSync } from "node:fs"
-import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { fileURLToPath } from "node:url"
 
 import { type EngineStartError, freePorts, startPostgres } from "@coterie/tools-engines"
+import { tempDirectory } from "@coterie/tools-trials/harness/directories"
 import { Effect, type Scope } from "effect"
 
 import type { HostSettings, RunnerSettings } from "./settings.ts"
@@ -40,11 +39,6 @@ const portsByName = Effect.map(
     Object.fromEntries(processNames.map((name, index) => [name, ports[index] ?? 0]))
 )
 
-const folder = Effect.acquireRelease(
-  Effect.sync(() => mkdtempSync(join(tmpdir(), "coterie-shards-"))),
-  (path) => Effect.sync(() => rmSync(path, { recursive: true, force: true }))
-)
-
 /** Coterie, and Effect's own cluster over PostgreSQL. Both have their default timing. */
 export const shardSystems: ReadonlyArray<ShardSystem> = [
   {
@@ -53,7 +47,7 @@ export const shardSystems: ReadonlyArray<ShardSystem> = [
     coordinates: true,
     start: Effect.fnUntraced(function* (shards) {
       const ports = yield* portsByName
-      const states = yield* folder
+      const states = yield* tempDirectory("shards")
       return yield* started(
         new ShardProcesses(shards, (self) => {
           const settings: HostSettings = { self, shards, ports, stateFile: join(states, self) }

@@ -28,6 +28,3 @@ export interface StreamSystem {
   readonly write: (place: Place) => Promise<(message: Message) => void>
   readonly read: (place: Place, onMessage: (message: Message) => void) => Promise<unknown>
 }
-
-/** Milliseconds on the machine's monotonic clock. */
-export const now = (): number => Number(process.hrtime.bigint()) / 1e6

@@ -2,10 +2,11 @@
 import { setImmediate as nextTurn } from "node:timers/promises"
 
 import { pollUntil } from "@coterie/tools-engines"
+import { now } from "@coterie/tools-trials/harness/now"
 import { drawFrom } from "@coterie/tools-trials/harness/randomNumbers"
 
 import { drawText } from "../harness/drawText.ts"
-import { type Message, now, type Place, rooms } from "./StreamSystem.ts"
+import { type Message, type Place, rooms } from "./StreamSystem.ts"
 import { streamSystems, type SystemName } from "./streamSystems.ts"
 
 /** What the process is started with, as one JSON argument. */

@@ -6,8 +6,8 @@ import { mkdirSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 
 import { Duration, Effect, type Scope } from "effect"
-import { Redis } from "ioredis"
 
+import { redisRequest } from "../client/redis.ts"
 import type { EngineStartError } from "../EngineError.ts"
 import type { EngineNode } from "../EngineNode.ts"
 import { freePorts } from "../freePorts.ts"
@@ -153,24 +153,8 @@ ${options.extraConfiguration?.(index) ?? ""}
 /** Sends one command on a connection of its own, which also works while nodes come and go. */
 export const sender =
   (host: string, port: number, password: string | undefined) =>
-  async ([name = "", ...words]: ReadonlyArray<string>): Promise<unknown> => {
-    const client = new Redis({
-      host,
-      port,
-      lazyConnect: true,
-      commandTimeout: 5000,
-      connectTimeout: 5000,
-      retryStrategy: null,
-      ...(password === undefined ? {} : { password })
-    })
-    client.on("error", () => undefined)
-    try {
-      await client.connect()
-      return await client.call(name, ...words)
-    } finally {
-      client.disconnect()
-    }
-  }
+  (words: ReadonlyArray<string>): Promise<unknown> =>
+    redisRequest({ host, port, password }, words, 5000)
 
 /** Shares the slots among the primaries, and gives each its replicas. */
 export const joinNodes = async (

@@ -1,6 +1,8 @@
 /** What the trial needs of a cluster. */
-import { pollUntil } from "@coterie/tools-engines"
 import { Effect, type Scope } from "effect"
+
+import type { Agent } from "../harness/Agent.ts"
+import { waitUntil } from "../harness/waiting.ts"
 
 /** Something that goes wrong, and the alerts that must fire for it. */
 export interface Fault {
@@ -27,13 +29,13 @@ export interface Cluster {
 export const during = <E>(begin: Effect.Effect<unknown>, end: Effect.Effect<unknown, E>) =>
   Effect.acquireRelease(begin, () => Effect.orDie(end))
 
-/** Waits until the condition holds; after five minutes that is a defect, which names what was awaited. */
-export const until = (awaited: string, holds: () => Promise<boolean>): Effect.Effect<void> =>
-  Effect.promise((signal) =>
-    pollUntil(async () => ((await holds()) ? undefined : awaited), {
-      timeoutMillis: 300_000,
-      intervalMillis: 250,
-      signal
+/** Waits as the manual says before the next node is restarted. */
+export const awaitRecovery = (agent: Agent): Effect.Effect<void> =>
+  Effect.andThen(
+    Effect.sleep("7 seconds"),
+    waitUntil(`the status of ${agent.id} is ok`, async () => {
+      const { status } = JSON.parse((await agent.ask("/v1/status")).body) as { status: string }
+      return status === "ok"
     })
   )
 

@@ -1,12 +1,16 @@
 /** Three agents beside rqlite, on a network whose links the trial slows down. */
-import { httpAnswer, startRqliteCluster } from "@coterie/tools-engines"
+import { askWith, rqliteClient, startRqliteCluster } from "@coterie/tools-engines"
 import { startWan, type Wan } from "@coterie/tools-wan"
 import { Effect, Schedule } from "effect"
 
-import { placements } from "../placement/placements.ts"
-import { type Agent, awaitRecovery, startAgents } from "./Agent.ts"
+import { type Agent, startAgents } from "../harness/Agent.ts"
+import { onWan } from "../harness/clusterOf.ts"
+import { logDirectory } from "../harness/directories.ts"
+import { makeLauncher } from "../harness/Launcher.ts"
+import { placements } from "../harness/placements.ts"
+import { waitUntil } from "../harness/waiting.ts"
 import { readThroughHaproxy } from "./readThroughHaproxy.ts"
-import { type Cluster, during, type Fault, until } from "./Scenario.ts"
+import { awaitRecovery, type Cluster, during, type Fault } from "./Scenario.ts"
 
 const settings = {
   backend: { kind: "rqlite", url: "http://127.0.0.1:4001" },
@@ -18,23 +22,17 @@ const settings = {
 export const startLeaders = Effect.fnUntraced(function* (bin: string) {
   const wan = yield* startWan({ nodes: 3, rttMillis: 0 })
   const { nodes } = yield* startRqliteCluster({ placements: placements(wan), startTimeoutMillis: 120_000 })
-  const places = wan.nodes.map(({ address, index, namespace, underlayAddress }) => ({
-    id: `n${index + 1}`,
-    ops: `${underlayAddress}:7480`,
-    peer: `${address}:7481`,
-    namespace,
-    settings
-  }))
-  const agents = yield* startAgents(bin, places)
+  const places = wan.nodes.map((node) => Object.assign(onWan(node), { settings }))
+  const agents = yield* startAgents(yield* makeLauncher(bin, yield* logDirectory("alerts")), places)
   const [n1, n2, n3] = agents
   const [e1, e2, e3] = nodes
   if (!n1 || !n2 || !n3 || !e1 || !e2 || !e3) return yield* Effect.die("the trial needs three nodes")
 
   const lead = (to: string) =>
-    until(`${to} leads the group`, async () => {
+    waitUntil(`${to} leads the group`, async () => {
       const body = JSON.stringify({ to })
       await n1.ask("/v1/groups/default/transfer", { method: "POST", body })
-      return (await httpAnswer(`${e1.url}/status?key=store.leader.node_id`)).body.includes(to)
+      return (await rqliteClient(askWith()).status(e1.url)).leader === to
     })
   const restartInTurn = Effect.forEach(agents, (agent, index) =>
     Effect.all([agent.stop, nodes[index]?.restart ?? Effect.void, agent.start(), awaitRecovery(agent)])
@@ -127,7 +125,7 @@ const delayFirstNode = (wan: Wan, delayMillis: number) =>
   Effect.orDie(Effect.forEach([1, 2], (other) => wan.setPair(0, other, { delayMillis })))
 
 const drain = (agent: Agent, method: "POST" | "DELETE") =>
-  until(
+  waitUntil(
     `${method} of a drain is accepted`,
     async () => (await agent.ask(`/v1/members/${agent.id}/drain`, { method })).status < 300
   )

@@ -3,11 +3,12 @@ import { readFileSync } from "node:fs"
 import { type IncomingMessage, request } from "node:http"
 import { text } from "node:stream/consumers"
 
-import { type EngineNode, httpAnswer, startHaproxy } from "@coterie/tools-engines"
+import { askWith, type EngineNode, httpAnswer, rqliteClient, startHaproxy } from "@coterie/tools-engines"
 import { Effect } from "effect"
 
-import { keepRaising } from "../harness/keepRaising.ts"
-import { say, until } from "./Scenario.ts"
+import { keepRaising, raiseAtRqlite } from "../harness/keepRaising.ts"
+import { waitUntil } from "../harness/waiting.ts"
+import { say } from "./Scenario.ts"
 
 /** How long each client's reads take. Some are slow, so that reads are under way whenever HAProxy takes a server out. */
 const clientsMillis = [5, 5, 5, 5, 5, 5, 300, 1000]
@@ -59,7 +60,7 @@ export const readThroughHaproxy = (nodes: ReadonlyArray<EngineNode>, work: Effec
       if (Number.isNaN(value)) return `failed with ${response.statusCode} ${body.slice(0, 80)}`
       return value < due ? `got a stale answer from ${server}` : `answered by ${server}`
     }
-    yield* until("HAProxy answers", async () => (await read(0)).startsWith("answered"))
+    yield* waitUntil("HAProxy answers", async () => (await read(0)).startsWith("answered"))
 
     const outcomes = new Map<string, number>()
     const client = (millis: number) =>
@@ -79,17 +80,7 @@ export const readThroughHaproxy = (nodes: ReadonlyArray<EngineNode>, work: Effec
 
 /** Raises one value about ten times a second, at each node in turn, until the scope closes. */
 const startWriter = (nodes: ReadonlyArray<EngineNode>) => {
-  let sent = 0
-  return keepRaising(async () => {
-    const value = (sent += 1)
-    const statements = [
-      "CREATE TABLE IF NOT EXISTS t (k PRIMARY KEY, v)",
-      `INSERT INTO t VALUES (1, ${value}) ON CONFLICT (k) DO UPDATE SET v = max(v, ${value})`
-    ]
-    const { body, status } = await httpAnswer(`${nodes[value % nodes.length]?.url}/db/execute`, {
-      method: "POST",
-      body: JSON.stringify(statements)
-    })
-    return status === 200 && !body.includes('"error"') ? value : Promise.reject(new Error(body))
-  }, "100 millis")
+  const client = rqliteClient(askWith())
+  let turn = 0
+  return keepRaising(() => raiseAtRqlite(client, nodes[++turn % nodes.length]?.url ?? ""), "100 millis")
 }

@@ -1,9 +1,10 @@
 /** Takes one cluster through health, a rolling restart and its faults, under the eyes of a real Prometheus. */
 import { Effect, type Scope } from "effect"
 
+import { waitUntil } from "../harness/waiting.ts"
 import { startLeaders } from "./leaders.ts"
 import { type Monitor, startMonitor } from "./Monitor.ts"
-import { type Cluster, type Fault, say, until } from "./Scenario.ts"
+import { type Cluster, type Fault, say } from "./Scenario.ts"
 import { startShards } from "./shards.ts"
 import { startSlots } from "./slots.ts"
 
@@ -21,13 +22,17 @@ const firing = 'alertstate="firing"'
 
 /** Waits until every target is scraped and no alert is pending or firing. */
 export const awaitQuiet = ({ alerts, scrapesAll }: Monitor): Effect.Effect<void> =>
-  until("no alert is left", async () => (await scrapesAll()) && (await alerts("")).length === 0)
+  waitUntil("no alert is left", async () => (await scrapesAll()) && (await alerts("")).length === 0)
 
 /** Waits until the fault's alerts fire. */
 export const awaitAlerts = ({ alerts }: Monitor, fault: Fault): Effect.Effect<void> =>
-  Effect.forEach(fault.alerts, (name) => until(`${name} fires`, async () => (await alerts(firing)).includes(name)), {
-    discard: true
-  })
+  Effect.forEach(
+    fault.alerts,
+    (name) => waitUntil(`${name} fires`, async () => (await alerts(firing)).includes(name)),
+    {
+      discard: true
+    }
+  )
 
 /** Runs the steps whose names match `only`. An alert that does not fire, or does not end, is a defect. */
 export const runAlertsTrial = Effect.fnUntraced(function* (cluster: Cluster, only: RegExp) {

@@ -10,7 +10,8 @@ import { bundleProgram } from "../harness/bundleProgram.ts"
 import { logDirectory } from "../harness/directories.ts"
 import { makeLauncher } from "../harness/Launcher.ts"
 import type { Program } from "../harness/Program.ts"
-import { type Cluster, during, type Fault, until } from "./Scenario.ts"
+import { waitUntil } from "../harness/waiting.ts"
+import { type Cluster, during, type Fault } from "./Scenario.ts"
 
 /** Starts the processes; they end with the scope. */
 export const startShards = Effect.gen(function* () {
@@ -25,7 +26,7 @@ export const startShards = Effect.gen(function* () {
     yield* Effect.promise(async () => hosts.get(id)?.stop(30_000))
     rmSync(ready, { force: true })
     hosts.set(id, launcher.run([id, String(port), folder], { logPath: join(folder, `${id}.log`) }))
-    yield* until(`${id} is ready`, () => Promise.resolve(existsSync(ready)))
+    yield* waitUntil(`${id} is ready`, () => Promise.resolve(existsSync(ready)))
   })
   const restartAll = Effect.forEach(ports, restart, { concurrency: "unbounded" })
   yield* restartAll

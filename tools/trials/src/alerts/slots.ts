@@ -1,9 +1,13 @@
 /** Three agents beside a Valkey Cluster of three primaries with a replica each. */
-import { type EngineNode, freePorts, startValkeyCluster, type ValkeyCluster } from "@coterie/tools-engines"
+import { type EngineNode, startValkeyCluster, type ValkeyCluster } from "@coterie/tools-engines"
 import { Effect, Schedule } from "effect"
 
-import { type Agent, awaitRecovery, startAgents } from "./Agent.ts"
-import { type Cluster, during, type Fault, until } from "./Scenario.ts"
+import { type Agent, startAgents } from "../harness/Agent.ts"
+import { onLoopback } from "../harness/clusterOf.ts"
+import { logDirectory } from "../harness/directories.ts"
+import { makeLauncher } from "../harness/Launcher.ts"
+import { waitUntil } from "../harness/waiting.ts"
+import { awaitRecovery, type Cluster, during, type Fault } from "./Scenario.ts"
 
 /** Starts the cluster; it ends with the scope. */
 export const startSlots = Effect.fnUntraced(function* (bin: string) {
@@ -15,22 +19,21 @@ export const startSlots = Effect.fnUntraced(function* (bin: string) {
     extraConfiguration: () => "user coterie on >secret +@all\ncluster-slot-stats-enabled yes"
   })
   const { primaries, replicas } = cluster
-  const ports = yield* Effect.promise(() => freePorts(6))
-  const places = primaries.map(({ ports: { client } }, index) => ({
-    id: `n${index + 1}`,
-    ops: `127.0.0.1:${ports[index]}`,
-    peer: `127.0.0.1:${ports[index + 3]}`,
-    settings: {
-      backend: {
-        kind: "valkey",
-        url: `valkey://127.0.0.1:${client}`,
-        username: "coterie",
-        password: "secret"
-      },
-      rebalancer: { interval: "10s" }
-    }
-  }))
-  const agents = yield* startAgents(bin, places)
+  const places = yield* onLoopback(
+    primaries.map(({ ports: { client } }, index) => ({
+      id: `n${index + 1}`,
+      settings: {
+        backend: {
+          kind: "valkey",
+          url: `valkey://127.0.0.1:${client}`,
+          username: "coterie",
+          password: "secret"
+        },
+        rebalancer: { interval: "10s" }
+      }
+    }))
+  )
+  const agents = yield* startAgents(yield* makeLauncher(bin, yield* logDirectory("alerts")), places)
   const restartInTurn = Effect.forEach(agents, (each, index) =>
     Effect.all([each.stop, replicas[index]?.restart ?? Effect.void, each.start(), awaitRecovery(each)])
   )
@@ -101,9 +104,9 @@ const writeOnlyTo = Effect.fnUntraced(function* (server: EngineNode, { command }
 /** What `coterie rebalance apply` does. */
 const applyPlan = ({ ask }: Agent) =>
   Effect.andThen(
-    until("a plan is accepted", async () => {
+    waitUntil("a plan is accepted", async () => {
       const { plan } = JSON.parse((await ask("/v1/balance")).body) as { plan: string }
       return (await ask("/v1/balance/run", { method: "POST", body: JSON.stringify({ plan }) })).status === 202
     }),
-    until("the slots have moved", async () => !(await ask("/v1/balance/run")).body.includes('"running"'))
+    waitUntil("the slots have moved", async () => !(await ask("/v1/balance/run")).body.includes('"running"'))
   )

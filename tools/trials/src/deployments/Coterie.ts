@@ -5,12 +5,11 @@ import { setTimeout as pause } from "node:timers/promises"
 
 import { httpAnswer } from "@coterie/tools-engines"
 
-import { demand } from "../diagnosis/Engine.ts"
-import { retry } from "../diagnosis/faults.ts"
 import { clusterOf } from "../harness/clusterOf.ts"
 import { Launcher } from "../harness/Launcher.ts"
 import type { Program } from "../harness/Program.ts"
 import type { Timeline } from "../harness/Timeline.ts"
+import { demand, retry } from "../harness/waiting.ts"
 import type { Outcome } from "./core/brokenDemands.ts"
 import { type Deployment, leaderOf } from "./Deployment.ts"
 import type { Node } from "./Node.ts"

@@ -1,5 +1,4 @@
 /** What the trial needs of a running engine. None of it uses Coterie. */
-import { pollUntil } from "@coterie/tools-engines"
 
 import type { Node } from "./Node.ts"
 
@@ -69,13 +68,6 @@ export interface Deployment {
 
 /** The time that a client gives one request. It outlasts the pause of a handover. */
 export const requestMillis = 5000
-
-/** Tries until the attempt resolves. Gives the last error if it does not in this time. */
-export const failureOf = (attempt: () => Promise<unknown>, timeoutMillis: number): Promise<string | undefined> =>
-  pollUntil(() => attempt().then(() => undefined), { timeoutMillis, intervalMillis: 250 }).then(
-    () => undefined,
-    (error: unknown) => (error as Error).message
-  )
 
 /** The group's members, without one that was decommissioned. */
 export const membersOf = ({ members }: Group): ReadonlyArray<Node> => members.filter(({ isRemoved }) => !isRemoved)

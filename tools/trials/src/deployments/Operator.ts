@@ -6,11 +6,12 @@ import { setTimeout as pause } from "node:timers/promises"
 
 import { drawFrom } from "../harness/randomNumbers.ts"
 import type { Timeline } from "../harness/Timeline.ts"
+import { failureOf } from "../harness/waiting.ts"
 import type { Outcome } from "./core/brokenDemands.ts"
 import type { Plan, Step } from "./core/planSeed.ts"
 import { isSound } from "./core/settings.ts"
 import type { Coterie, Ending, Interruption } from "./Coterie.ts"
-import { type Deployment, failureOf, type Group, leaderOf } from "./Deployment.ts"
+import { type Deployment, type Group, leaderOf } from "./Deployment.ts"
 import type { Node } from "./Node.ts"
 import { Writers } from "./Writers.ts"
 

@@ -1,8 +1,8 @@
 /** The clients of one group. They remember every write that was acknowledged. */
 import { setTimeout as pause } from "node:timers/promises"
 
-import { demand } from "../diagnosis/Engine.ts"
 import { gapsBetween } from "../harness/latencies.ts"
+import { demand } from "../harness/waiting.ts"
 import { type Group, leaderOf, membersOf } from "./Deployment.ts"
 import type { Node } from "./Node.ts"
 

@@ -57,9 +57,7 @@ export const tableOf = (results: ReadonlyArray<SeedResult>): string =>
         const outcomes = seeds.flatMap((seed) => seed.outcomes)
         const failed = seeds.filter((seed) => !hasPassed(seed))
         const writes = seeds.reduce((sum, seed) => sum + seed.writes, 0)
-        return [engine, seeds.length, failed.length, outcomes.length, outcomes.filter(isRefusal).length, writes].map(
-          String
-        )
+        return [engine, seeds.length, failed.length, outcomes.length, outcomes.filter(isRefusal).length, writes]
       }
     )
   )

@@ -7,9 +7,9 @@ import { httpAnswer } from "@coterie/tools-engines"
 
 import { clusterOf } from "../harness/clusterOf.ts"
 import { Launcher } from "../harness/Launcher.ts"
+import { runCommand } from "../harness/runCommand.ts"
 import type { Look, Stop } from "./core/History.ts"
 import type { Engine, Servers, Way } from "./Engine.ts"
-import { runCommand } from "./runCommand.ts"
 import { password, type Server } from "./Server.ts"
 
 /** What Coterie said, with the trial's names for members. */

@@ -76,8 +76,3 @@ export interface Engine extends Catalogue<Fault> {
 
 /** The time that the client gives one request. */
 export const requestMillis = 2000
-
-/** Throws unless the condition holds. */
-export const demand = (condition: boolean, otherwise: string): void => {
-  if (!condition) throw new Error(otherwise)
-}

@@ -23,10 +23,6 @@ export const raftLayouts: Pick<Engine, "layouts" | "layoutsForTwo"> = {
   ]
 }
 
-/** Tries until the attempt resolves, for at most a minute. */
-export const retry = (attempt: () => Promise<unknown>): Promise<void> =>
-  pollUntil(() => attempt().then(() => undefined), { timeoutMillis: 60_000, intervalMillis: 300 })
-
 /** Kills the servers. */
 export const killed = async (...servers: ReadonlyArray<Server>): ReturnType<Fault["inject"]> => {
   await Promise.all(servers.map((server) => server.kill()))

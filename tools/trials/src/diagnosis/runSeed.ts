@@ -4,15 +4,15 @@ import { setTimeout as pause } from "node:timers/promises"
 import type { Finding } from "@coterie/election"
 import type { TlsFiles } from "@coterie/tools-engines"
 
+import { linesOf, runCommand } from "../harness/runCommand.ts"
 import type { Timeline } from "../harness/Timeline.ts"
+import { demand, retry } from "../harness/waiting.ts"
 import { Client } from "./Client.ts"
 import { expectsService, failedFor, names, outageMillis, recoveryMillis } from "./core/brokenDemands.ts"
 import type { History, Injected, Look, LookAtHurt, Remedy, Stop } from "./core/History.ts"
 import type { Plan } from "./core/planSeed.ts"
 import type { Coterie, Verdict } from "./Coterie.ts"
-import { demand, type Engine, type Fault, type Servers } from "./Engine.ts"
-import { retry } from "./faults.ts"
-import { linesOf, runCommand } from "./runCommand.ts"
+import type { Engine, Fault, Servers } from "./Engine.ts"
 import type { Server } from "./Server.ts"
 
 /** An agent has this long to name a fault. It calls a copy that stays behind a problem after 30 s. */

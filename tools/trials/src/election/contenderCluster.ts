@@ -1,15 +1,14 @@
 /** Three contender processes that a benchmark or a trial hurts and watches. */
-import { type ChildProcess, spawn } from "node:child_process"
+import type { ChildProcess } from "node:child_process"
 import { mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
-import { createInterface } from "node:readline"
 import { fileURLToPath } from "node:url"
 
 import { freePorts, pollUntil, PollTimeout } from "@coterie/tools-engines"
 import { Effect, type Scope } from "effect"
 
-import { boundToUs } from "../harness/boundToUs.ts"
+import { killChild, node, startChild } from "../harness/children.ts"
 import type { ContenderPlace, ContenderSettings, FailoverTiming, FencedResources, LeaseStorePlace } from "./settings.ts"
 
 const script = fileURLToPath(new URL("contender.ts", import.meta.url))
@@ -173,16 +172,7 @@ export class ContenderCluster {
 
   /** Ends all contenders. */
   async close(): Promise<void> {
-    await Promise.all(
-      this.#contenders.map(
-        ({ process }) =>
-          new Promise<void>((resolve) => {
-            if (process === undefined || process.exitCode !== null || process.signalCode !== null) return resolve()
-            process.once("exit", () => resolve())
-            process.kill("SIGKILL")
-          })
-      )
-    )
+    await Promise.all(this.#contenders.map(({ process }) => killChild(process)))
     rmSync(this.#folder, { recursive: true, force: true })
   }
 
@@ -193,23 +183,15 @@ export class ContenderCluster {
   }
 
   #spawn(contender: Contender): void {
-    const words = [
-      ...contender.prefix,
-      ...boundToUs,
-      process.execPath,
-      "--conditions=@coterie/source",
-      script,
-      JSON.stringify(contender.settings)
-    ]
-    const child = spawn(words[0] ?? process.execPath, words.slice(1), { stdio: ["pipe", "pipe", "ignore"] })
-    contender.process = child
-    // Of a contender that was killed while it was being told something.
-    child.stdin.on("error", () => {})
-    createInterface({ input: child.stdout }).on("line", (line) => {
-      if (contender.process !== child || !line.startsWith("{")) return
-      const said = JSON.parse(line) as { readonly leader: string | null } | { readonly calls: number }
-      if ("calls" in said) contender.calls = said.calls
-      else contender.leader = said.leader
+    const child = startChild([...contender.prefix, ...node, script, JSON.stringify(contender.settings)], {
+      stdio: ["pipe", "pipe", "ignore"],
+      onLine: (line) => {
+        if (contender.process !== child || !line.startsWith("{")) return
+        const said = JSON.parse(line) as { readonly leader: string | null } | { readonly calls: number }
+        if ("calls" in said) contender.calls = said.calls
+        else contender.leader = said.leader
+      }
     })
+    contender.process = child
   }
 }

@@ -4,7 +4,7 @@
  */
 import { randomUUID } from "node:crypto"
 
-import { httpAnswer } from "@coterie/tools-engines"
+import { askWith, etcdClient } from "@coterie/tools-engines"
 
 import type { Attempt } from "./fencedRow.ts"
 
@@ -27,6 +27,8 @@ interface Row {
   readonly create_revision: string
 }
 
+const { call } = etcdClient(askWith())
+
 /** The key, over the JSON gateway of one member. */
 export class FencedKey {
   readonly #url: string
@@ -37,7 +39,7 @@ export class FencedKey {
 
   /** Makes the key; to be called once, before the first write. */
   async create(): Promise<void> {
-    await this.#ask("/v3/kv/put", { key: tokenKey, value: digits(0) })
+    await call(this.#url, "kv/put", { key: tokenKey, value: digits(0) })
   }
 
   /** Writes as `holder`; false when the token is out of date. Rejects when there is no answer. */
@@ -48,7 +50,7 @@ export class FencedKey {
         value: base64(JSON.stringify({ holder, token, accepted } satisfies Attempt))
       }
     })
-    const answer = await this.#ask<{ readonly succeeded?: boolean }>("/v3/kv/txn", {
+    const answer = await call<{ readonly succeeded?: boolean }>(this.#url, "kv/txn", {
       compare: [{ key: tokenKey, target: "VALUE", result: "LESS", value: digits(token + 1) }],
       success: [
         { request_put: { key: tokenKey, value: digits(token) } },
@@ -64,7 +66,7 @@ export class FencedKey {
   async attempts(): Promise<ReadonlyArray<Attempt>> {
     const rows: Array<Row> = []
     for (let from = base64(attemptPrefix); ;) {
-      const { kvs = [] } = await this.#ask<{ readonly kvs?: ReadonlyArray<Row> }>("/v3/kv/range", {
+      const { kvs = [] } = await call<{ readonly kvs?: ReadonlyArray<Row> }>(this.#url, "kv/range", {
         key: from,
         range_end: attemptEnd,
         limit: String(pageKeys)
@@ -77,12 +79,5 @@ export class FencedKey {
     return rows
       .toSorted((a, b) => Number(a.create_revision) - Number(b.create_revision))
       .map(({ value }) => JSON.parse(plain(value)) as Attempt)
-  }
-
-  async #ask<A>(path: string, body: object): Promise<A> {
-    const question = { method: "POST", body: JSON.stringify(body) } as const
-    const answer = await httpAnswer(`${this.#url}${path}`, question)
-    if (answer.status !== 200) throw new Error(`etcd answered ${answer.status} to ${path}: ${answer.body}`)
-    return JSON.parse(answer.body) as A
   }
 }

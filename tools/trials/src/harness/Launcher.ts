@@ -4,6 +4,7 @@ import { join } from "node:path"
 
 import { Effect, type Scope } from "effect"
 
+import { node } from "./children.ts"
 import { Program } from "./Program.ts"
 
 interface Place extends Partial<Pick<Program["spec"], "directory" | "logPath" | "namespace">> {
@@ -20,7 +21,7 @@ export class Launcher {
 
   /** `program` is the path of a bundle or a source file, usually of `coterie`. */
   constructor(program: string, folder: string) {
-    this.words = [process.execPath, "--conditions=@coterie/source", program]
+    this.words = [...node, program]
     this.#folder = folder
   }
 

@@ -1,3 +1,4 @@
+import type { RqliteClient } from "@coterie/tools-engines"
 /** A writer of one value that only rises, so that a read shows which writes it has missed. */
 import { type Duration, Effect, Latch } from "effect"
 
@@ -16,3 +17,14 @@ export const keepRaising = Effect.fnUntraced(function* (raise: () => Promise<num
   const withoutWrites = (effect: Effect.Effect<unknown>) => Effect.all([isWriting.close, effect, isWriting.open])
   return { writes, withoutWrites }
 })
+
+let highest = 0
+
+/** Raises the value that `SELECT v FROM t` returns. */
+export const raiseAtRqlite = async ({ sql }: RqliteClient, url: string): Promise<number> => {
+  const value = ++highest
+  // A write that timed out may still arrive after the next one.
+  const raise = "INSERT INTO t VALUES (1, ?) ON CONFLICT (k) DO UPDATE SET v = max(v, excluded.v)"
+  await sql(url, "execute", "CREATE TABLE IF NOT EXISTS t (k PRIMARY KEY, v)", [raise, value])
+  return value
+}

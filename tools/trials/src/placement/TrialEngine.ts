@@ -3,10 +3,10 @@ import type { EngineNode } from "@coterie/tools-engines"
 import type { Wan } from "@coterie/tools-wan"
 import type { Effect, Scope } from "effect"
 
-/** A client of one node; each operation goes through the leader and tells whether it succeeded. */
+/** A client of one node; each operation goes through the leader and rejects if it fails. */
 export interface TrialClient {
-  readonly write: () => Promise<boolean>
-  readonly read: () => Promise<boolean>
+  readonly write: () => Promise<unknown>
+  readonly read: () => Promise<unknown>
 }
 
 /** The cluster at one moment, as one of its nodes tells it. Nodes are indexes into the WAN. */
@@ -26,7 +26,7 @@ export interface TrialCluster {
   /** The replica ids of the nodes, as decisions name them; in the same order. */
   readonly ids: ReadonlyArray<string>
   /** A client of this node. */
-  client(node: number): Effect.Effect<TrialClient, never, Scope.Scope>
+  client(node: number): TrialClient
   /** Asks this node; rejects when it has no answer. */
   look(node: number): Promise<Look>
   /** Requests of agents that the engine itself says it refused, as they are to be reported. */

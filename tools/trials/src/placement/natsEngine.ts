@@ -4,32 +4,28 @@
  */
 import { readFileSync } from "node:fs"
 
-import { type EngineNode, httpAnswer, type NatsCluster, pollUntil, startNatsCluster } from "@coterie/tools-engines"
-import { connect, type NatsConnection } from "@nats-io/transport-node"
-import { Effect, Schema } from "effect"
+import {
+  askWith,
+  type EngineNode,
+  type NatsCluster,
+  natsThrough,
+  pollUntil,
+  startNatsCluster
+} from "@coterie/tools-engines"
+import { Effect } from "effect"
 
-import { placements } from "./placements.ts"
+import { placements } from "../harness/placements.ts"
+import { demand, retry } from "../harness/waiting.ts"
 import type { FirstPlacement, Look, TrialCluster, TrialEngine } from "./TrialEngine.ts"
 
-const Stream = Schema.Struct({
-  config: Schema.Struct({ name: Schema.String }),
-  cluster: Schema.Struct({
-    raft_group: Schema.String,
-    leader: Schema.optional(Schema.String),
-    replicas: Schema.Array(Schema.Struct({ name: Schema.String }))
-  })
-})
-type Stream = typeof Stream.Type
-const Streams = Schema.fromJsonString(
-  // A stream whose leader does not answer, or that has none, is missing.
-  Schema.Struct({ streams: Schema.Array(Stream), missing: Schema.optional(Schema.Array(Schema.String)) })
-)
-const Answer = Schema.fromJsonString(
-  Schema.Struct({ error: Schema.optional(Schema.Struct({ description: Schema.String })) })
-)
-const Raft = Schema.fromJsonString(
-  Schema.Record(Schema.String, Schema.Record(Schema.String, Schema.Struct({ term: Schema.Int })))
-)
+interface Stream {
+  readonly config: { readonly name: string }
+  readonly cluster: {
+    readonly raft_group: string
+    readonly leader?: string
+    readonly replicas: ReadonlyArray<{ readonly name: string }>
+  }
+}
 
 /** What the list of streams shows on one page, less one. */
 const groupsMax = 255
@@ -67,23 +63,29 @@ accounts {
   }
 }`
 
-/** The text of the reply; rejects when there is none in time, or at once when nobody listens to the subject. */
-const request = async (client: NatsConnection, subject: string, body: string, timeout: number): Promise<string> =>
-  (await client.request(subject, body, { timeout })).string()
+const connectionTo = ({ url }: EngineNode) => ({ servers: url })
 
-/** Every stream; rejects while one is missing. */
-const list = async (client: NatsConnection): Promise<ReadonlyArray<Stream>> => {
-  const { missing = [], streams } = Schema.decodeSync(Streams)(await request(client, "$JS.API.STREAM.LIST", "", 10_000))
-  if (missing.length > 0) throw new Error(`no answer from ${missing.length} streams`)
+const request = natsThrough(connectionTo, 10_000)
+
+/** With the usual deadline of NATS clients. */
+const asClient = natsThrough(connectionTo, 5000)
+
+/** Every stream. Rejects while one has no leader that responds. */
+const list = async (via: EngineNode): Promise<ReadonlyArray<Stream>> => {
+  const { missing = [], streams } = await request<{ streams: Array<Stream>; missing?: Array<string> }>(
+    via,
+    "$JS.API.STREAM.LIST"
+  )
+  demand(missing.length === 0, `no answer from ${missing.length} streams`)
   return streams
 }
 
-const look = async (client: NatsConnection, monitor: string, ids: ReadonlyArray<string>): Promise<Look> => {
+const look = async (via: EngineNode, monitor: string, ids: ReadonlyArray<string>): Promise<Look> => {
   // The main stream first.
-  const streams = (await list(client)).toSorted(
+  const streams = (await list(via)).toSorted(
     (a, b) => Number(b.config.name === mainStream) - Number(a.config.name === mainStream)
   )
-  const raft = Schema.decodeSync(Raft)((await httpAnswer(`${monitor}/raftz?acc=APP`)).body)
+  const raft = await askWith()<Record<string, Record<string, { term: number }>>>(`${monitor}/raftz?acc=APP`)
   const group = streams[0]?.cluster.raft_group ?? ""
   return {
     leaders: new Map(
@@ -107,7 +109,7 @@ const replicasOf = ({ cluster: { leader = "", replicas } }: Stream): ReadonlyArr
  * Creates a stream, on all servers or, every second one, on three; again while there is no answer, as a young cluster
  * still elects its leaders.
  */
-const create = (client: NatsConnection, index: number, servers: number): Promise<void> => {
+const create = (via: EngineNode, index: number, servers: number): Promise<void> => {
   const name = streamName(index)
   const stream = {
     name,
@@ -115,16 +117,7 @@ const create = (client: NatsConnection, index: number, servers: number): Promise
     storage: "file",
     num_replicas: index % 2 === 0 ? servers : 3
   }
-  return pollUntil(() => ask(client, `$JS.API.STREAM.CREATE.${name}`, stream).then(nothingMissing), {
-    timeoutMillis: 60_000
-  })
-}
-
-const nothingMissing = (): undefined => undefined
-
-const ask = async (client: NatsConnection, subject: string, body: object): Promise<void> => {
-  const { error } = Schema.decodeSync(Answer)(await request(client, subject, JSON.stringify(body), 10_000))
-  if (error !== undefined) throw new Error(`${subject}: ${error.description}`)
+  return retry(() => request(via, `$JS.API.STREAM.CREATE.${name}`, stream))
 }
 
 /**
@@ -135,7 +128,7 @@ const steadyLooks = 5
 
 /** Puts the first `misplaced` streams of all servers under the one leader, and takes the others from it. */
 const place = async (
-  client: NatsConnection,
+  via: EngineNode,
   { leader, misplaced }: FirstPlacement,
   ids: ReadonlyArray<string>
 ): Promise<void> => {
@@ -144,14 +137,14 @@ const place = async (
   let steady = 0
   await pollUntil(
     async () => {
-      const wrong = (await list(client)).filter(
+      const wrong = (await list(via)).filter(
         ({ cluster, config }) => (cluster.leader === target) !== wanted.has(config.name)
       )
       await Promise.all(
         wrong.map((stream, index) => {
           const others = replicasOf(stream).filter((id) => id !== target)
           const preferred = wanted.has(stream.config.name) ? target : others[index % others.length]
-          return ask(client, `$JS.API.STREAM.LEADER.STEPDOWN.${stream.config.name}`, {
+          return request(via, `$JS.API.STREAM.LEADER.STEPDOWN.${stream.config.name}`, {
             placement: { preferred }
           })
         })
@@ -163,41 +156,18 @@ const place = async (
   )
 }
 
-/** The usual deadline of NATS clients. */
-const replyMillis = 5000
-
-/** A lost connection is seen as requests that fail. */
-const connectTo = (node: EngineNode | undefined) =>
-  Effect.acquireRelease(
-    Effect.promise(() =>
-      connect({
-        servers: `${new URL(node?.url ?? "").hostname}:${node?.ports["client"] ?? 0}`,
-        reconnect: false
-      })
-    ),
-    (client) => Effect.promise(() => client.close())
-  )
-
-const clusterOf = ({ monitorUrls, nodes }: NatsCluster, clients: ReadonlyArray<NatsConnection>): TrialCluster => {
+const clusterOf = ({ monitorUrls, nodes }: NatsCluster): TrialCluster => {
   const ids = nodes.map(({ id }) => id)
-  const clientAt = (node: number): NatsConnection => {
-    const client = clients[node]
-    if (client === undefined) throw new RangeError(`no server ${node}`)
-    return client
-  }
+  const at = (node: number) => nodes[node] as EngineNode
   return {
     nodes,
     ids,
-    client: (node) =>
-      Effect.map(connectTo(nodes[node]), (client) => ({
-        write: async () => (await request(client, "trial", "value", replyMillis)).includes('"seq"'),
-        // The last message, which the leader answers.
-        read: async () =>
-          !(
-            await request(client, `$JS.API.STREAM.MSG.GET.${mainStream}`, '{"last_by_subj":"trial"}', replyMillis)
-          ).includes('"error"')
-      })),
-    look: (node) => look(clientAt(node), monitorUrls[node] ?? "", ids),
+    client: (node) => ({
+      write: () => asClient(at(node), "trial", "value"),
+      // The last message, which the leader answers.
+      read: () => asClient(at(node), `$JS.API.STREAM.MSG.GET.${mainStream}`, { last_by_subj: "trial" })
+    }),
+    look: (node) => look(at(node), monitorUrls[node] ?? "", ids),
     refusals: () =>
       nodes.flatMap(({ logPath }) =>
         [...readFileSync(logPath, "utf8").matchAll(/user:agent.*Violation - Subject "([^"]*)"/g)].map(
@@ -207,7 +177,7 @@ const clusterOf = ({ monitorUrls, nodes }: NatsCluster, clients: ReadonlyArray<N
   }
 }
 
-/** NATS JetStream with file streams (specification 5.5). */
+/** NATS JetStream with file streams. */
 export const natsEngine: TrialEngine = {
   name: "nats",
   groupsMax,
@@ -222,20 +192,16 @@ export const natsEngine: TrialEngine = {
         extraConfiguration: accounts,
         startTimeoutMillis: 120_000
       })
-      const clients = yield* Effect.forEach(cluster.nodes, connectTo)
-      const trial = clusterOf(cluster, clients)
-      const client = clients[placement.leader]
-      if (client === undefined) return yield* Effect.die(new RangeError(`no server ${placement.leader}`))
+      const trial = clusterOf(cluster)
+      const via = cluster.nodes[placement.leader] as EngineNode
       yield* Effect.forEach(
         Array.from({ length: placement.groups }, (_, index) => index),
-        (index) => Effect.promise(() => create(client, index, cluster.nodes.length)),
+        (index) => Effect.promise(() => create(via, index, cluster.nodes.length)),
         { concurrency: 8, discard: true }
       )
-      yield* Effect.promise(() => place(client, placement, trial.ids))
+      yield* Effect.promise(() => place(via, placement, trial.ids))
       // That a stream has a leader is known before every server knows where to send its messages.
-      yield* Effect.promise(() =>
-        pollUntil(() => ask(client, "trial", {}).then(nothingMissing), { timeoutMillis: 30_000 })
-      )
+      yield* Effect.promise(() => retry(() => request(via, "trial", "value")))
       return trial
     })
 }

@@ -8,12 +8,15 @@ import type { PlacementDecision } from "@coterie/locality"
 import { startWan } from "@coterie/tools-wan"
 import { Duration, Effect } from "effect"
 
+import { bundleAgent } from "../harness/bundleAgent.ts"
 import { longestGapMillis, summarize } from "../harness/latencies.ts"
-import { idOf, startAgents, type TrialAgents } from "./agents.ts"
+import { now } from "../harness/now.ts"
+import { idOf } from "../harness/placements.ts"
+import { startTrialAgents, type TrialAgents } from "./agents.ts"
 import { watchCluster } from "./ClusterWatch.ts"
 import { counterSamples, sumBy } from "./metrics.ts"
 import type { Scenario, Stage } from "./Scenario.ts"
-import { now, series, type Series } from "./series.ts"
+import { series, type Series } from "./series.ts"
 import type { TrialCluster, TrialEngine } from "./TrialEngine.ts"
 import type { HandOver, Latencies, TrialReport } from "./TrialReport.ts"
 
@@ -94,12 +97,13 @@ export const runTrial = (engine: TrialEngine, scenario: Scenario, options: Trial
   Effect.gen(function* () {
     const { client, leader, rttMillis } = scenario
     yield* say(`${engine.name}, ${scenario.name}: ${scenario.shows}`)
+    const program = yield* bundleAgent
     const wan = yield* startWan({ nodes: rttMillis.length, rttMillis })
     const cluster = yield* engine.start(wan, scenario)
     preferEngine(cluster)
     const watch = yield* watchCluster(cluster, client)
     const first = yield* watch.latest
-    const { read, write } = yield* cluster.client(client)
+    const { read, write } = cluster.client(client)
     const writer = yield* series(write)
     const reader = yield* series(read)
 
@@ -110,7 +114,7 @@ export const runTrial = (engine: TrialEngine, scenario: Scenario, options: Trial
 
     yield* say("starting an agent beside each node")
     const startMillis = now()
-    const agents = yield* startAgents(wan.nodes, { backend: engine.backend, locality: options.locality })
+    const agents = yield* startTrialAgents(program, wan.nodes, { backend: engine.backend, locality: options.locality })
     const agentsStart = now()
     const missed: Array<string> = []
     yield* scenario.run({

@@ -1,8 +1,8 @@
-/** The situations of specification 5.6 that real servers can be put into. */
+/** The situations that real servers can be put into. */
 import type { StayReason } from "@coterie/locality"
 import { Effect } from "effect"
 
-import { idOf } from "./agents.ts"
+import { idOf } from "../harness/placements.ts"
 import type { Scenario, Stage } from "./Scenario.ts"
 import type { Look } from "./TrialEngine.ts"
 

@@ -5,15 +5,13 @@
 import { Effect, Schedule, type Scope } from "effect"
 
 import type { Sample } from "../harness/latencies.ts"
+import { now } from "../harness/now.ts"
 
 /** A running series of operations. */
 export interface Series {
   /** Samples of ended operations that started at or after the given time of `now`. */
   since(startMillis: number): ReadonlyArray<Sample>
 }
-
-/** The clock of the samples, in ms. */
-export const now = (): number => performance.now()
 
 /** Ms between two starts: what a gap between two successes is exact to. */
 const beatMillis = 100
@@ -22,12 +20,15 @@ const beatMillis = 100
  * Starts the operation on every beat until the scope closes; it should have a deadline of its own. One that rejects is
  * a failed one.
  */
-export const series = (operate: () => Promise<boolean>): Effect.Effect<Series, never, Scope.Scope> =>
+export const series = (operate: () => Promise<unknown>): Effect.Effect<Series, never, Scope.Scope> =>
   Effect.gen(function* () {
     const samples: Array<Sample> = []
     const operateOnce = async (): Promise<void> => {
       const startMillis = now()
-      const ok = await operate().catch(() => false)
+      const ok = await operate().then(
+        () => true,
+        () => false
+      )
       samples.push({ startMillis, latencyMillis: now() - startMillis, ok })
     }
     yield* Effect.sync(() => void operateOnce()).pipe(Effect.repeat(Schedule.fixed(beatMillis)), Effect.forkScoped)

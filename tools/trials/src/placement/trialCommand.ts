@@ -3,11 +3,12 @@ import { parseArgs } from "node:util"
 
 import { Effect } from "effect"
 
+import { chosenBy, orUsage, requireNamespaces } from "../harness/commandLine.ts"
+import { idOf } from "../harness/placements.ts"
 import { markdownTable } from "../harness/table.ts"
-import { idOf } from "./agents.ts"
+import { wholeNumber } from "../harness/wholeNumber.ts"
 import { brokenPromises } from "./brokenPromises.ts"
 import { runTrial } from "./runTrial.ts"
-import type { Scenario } from "./Scenario.ts"
 import { scenarios } from "./scenarios.ts"
 import type { TrialEngine } from "./TrialEngine.ts"
 import type { TrialReport } from "./TrialReport.ts"
@@ -25,20 +26,8 @@ type Result = TrialReport & { readonly broken: ReadonlyArray<string> }
  * cannot be run.
  */
 export const trialCommand = async (engine: TrialEngine): Promise<void> => {
-  const { values } = parseArgs({
-    options: {
-      scenario: { type: "string", multiple: true },
-      all: { type: "boolean", default: false },
-      json: { type: "boolean", default: false },
-      quick: { type: "boolean", default: false },
-      before: { type: "string", default: "15" },
-      after: { type: "string", default: "60" }
-    }
-  })
-  const chosen = chooseScenarios(engine, values)
-  if (typeof chosen === "string") return fail(chosen)
-  const locality = values.quick ? quick : byDefault
-  const times = { beforeSeconds: Number(values.before), afterSeconds: Number(values.after) }
+  const usage = `usage: npm run trial:${engine.name} -- [--scenario NAME]... [--all] [--quick] [--json] [--before SECONDS] [--after SECONDS]`
+  const { chosen, json, locality, times } = orUsage(() => readCommand(engine), usage)
   console.error(`locality: ${JSON.stringify(locality)}`)
   const results: Array<Result> = []
   for (const scenario of chosen) {
@@ -54,7 +43,7 @@ export const trialCommand = async (engine: TrialEngine): Promise<void> => {
     results.push({ ...exit.value, broken })
     for (const line of broken) fail(`${scenario.name}: BROKEN: ${line}`)
   }
-  console.log(values.json ? JSON.stringify(results, null, 2) : describe(results))
+  console.log(json ? JSON.stringify(results, null, 2) : describe(results))
 }
 
 const fail = (line: string): void => {
@@ -62,20 +51,26 @@ const fail = (line: string): void => {
   process.exitCode = 1
 }
 
-/** The scenarios to run, or what is wrong with the choice; the first one unless others are named. */
-const chooseScenarios = (
-  { groupsMax, name: engine }: TrialEngine,
-  { all, scenario: names = [] }: { readonly all: boolean; readonly scenario?: ReadonlyArray<string> }
-): ReadonlyArray<Scenario> | string => {
+/** Without a choice, only the first scenario runs. Those with many groups need an engine that has them. */
+const readCommand = ({ groupsMax }: TrialEngine) => {
+  const { values } = parseArgs({
+    options: {
+      scenario: { type: "string", multiple: true, default: ["far-leader"] },
+      all: { type: "boolean", default: false },
+      json: { type: "boolean", default: false },
+      quick: { type: "boolean", default: false },
+      before: { type: "string", default: "15" },
+      after: { type: "string", default: "60" }
+    }
+  })
+  requireNamespaces()
   const possible = scenarios.filter(({ groups }) => groups <= groupsMax)
-  const known = possible.map(({ name }) => name)
-  const unknown = names.find((name) => !known.includes(name))
-  if (unknown !== undefined) return `no scenario "${unknown}" of ${engine}; there are ${known.join(", ")}`
-  if (!all) return possible.filter(({ name }, index) => (names.length > 0 ? names.includes(name) : index === 0))
-  for (const { groups, name } of scenarios) {
-    if (groups > groupsMax) console.error(`${name} is not run: a cluster of ${engine} is one group, not ${groups}`)
+  return {
+    chosen: chosenBy("scenario", values.all ? [] : values.scenario, possible, ({ name }) => name),
+    json: values.json,
+    locality: values.quick ? quick : byDefault,
+    times: { beforeSeconds: wholeNumber("before", values.before), afterSeconds: wholeNumber("after", values.after) }
   }
-  return possible
 }
 
 const millis = (value: number): string => `${value.toFixed(value < 100 ? 1 : 0)} ms`

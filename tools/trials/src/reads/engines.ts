@@ -1,18 +1,22 @@
 /** rqlite and etcd as the trial uses them: one value that only rises, so that a read shows which writes it missed. */
 import { randomBytes } from "node:crypto"
-import { Agent, request } from "node:http"
+import { Agent } from "node:http"
 
 import {
+  askWith,
   type EngineNode,
   type EngineStartError,
-  httpAnswer,
+  etcdClient,
+  type RaftClient,
+  rqliteClient,
   startEtcdCluster,
   startRqliteCluster
 } from "@coterie/tools-engines"
 import type { Wan } from "@coterie/tools-wan"
 import type { Effect, Scope } from "effect"
 
-import { placements } from "../placement/placements.ts"
+import { raiseAtRqlite } from "../harness/keepRaising.ts"
+import { placements } from "../harness/placements.ts"
 
 /** How to read, in the words of both engines. */
 export interface ReadWords {
@@ -26,8 +30,7 @@ export interface ReadsEngine {
   readonly start: (
     wan: Wan
   ) => Effect.Effect<{ readonly nodes: ReadonlyArray<EngineNode> }, EngineStartError, Scope.Scope>
-  /** Whether the node leads. If not, all nodes are asked to hand leadership to it; only the leader can. */
-  readonly lead: (node: EngineNode, nodes: ReadonlyArray<EngineNode>) => Promise<boolean>
+  readonly client: RaftClient
   /** Raises the value, and answers the new one once it is acknowledged. */
   readonly write: (url: string) => Promise<number>
   /** Writes 300 kB elsewhere. */
@@ -46,33 +49,17 @@ export const local: ReadWords = { level: "none", serializable: true }
 /** The engine's own linearizable read. */
 export const linearizable: ReadWords = { level: "linearizable", serializable: false }
 
-const agent = new Agent({ keepAlive: true })
+/** The timeout is longer than any read that the network allows, and short enough to keep asking during a fault. */
+const ask = askWith({ agent: new Agent({ keepAlive: true }), timeoutMillis: 1500 })
 
-/** Longer than any read that the network allows, and short enough to keep asking during a fault. */
-const timeoutMillis = 1500
+const atRqlite = rqliteClient(ask)
 
-/** Node's own client, as `fetch` would take most of the time that is measured. */
-const post = (url: string, body: unknown): Promise<string> =>
-  new Promise((resolve, reject) => {
-    const headers = { "content-type": "application/json" }
-    const sent = request(url, { method: "POST", agent, headers, timeout: timeoutMillis }, (response) => {
-      let text = ""
-      response.on("data", (chunk: Buffer) => (text += chunk.toString()))
-      response.on("error", reject)
-      response.on("end", () => (response.statusCode === 200 ? resolve(text) : reject(new Error(text))))
-    })
-    sent.on("timeout", () => sent.destroy(new Error("timed out")))
-    sent.on("error", reject).end(JSON.stringify(body))
-  })
+const atEtcd = etcdClient(ask)
 
 const large = () => randomBytes(300_000).toString("base64")
 
-const execute = async (url: string, ...statements: ReadonlyArray<unknown>) => {
-  const text = await post(`${url}/db/execute`, statements)
-  if (text.includes('"error"')) throw new Error(text)
-}
+const endlessWrite = "INSERT INTO t WITH RECURSIVE c(x) AS (SELECT 1 UNION ALL SELECT x FROM c) SELECT 2, max(x) FROM c"
 
-let count = 0
 const strictFreshness = { ...local, level: "none&freshness=2s&freshness_strict" }
 
 const rqlite: ReadsEngine = {
@@ -85,36 +72,20 @@ const rqlite: ReadsEngine = {
       raftLeaderLease: "1500 millis",
       startTimeoutMillis: 120_000
     }),
-  lead: async ({ id, url }, nodes) => {
-    const leads = (await httpAnswer(`${url}/status?key=store.raft.state`)).body.includes("Leader")
-    if (!leads) await Promise.any(nodes.map((node) => post(`${node.url}/leader?wait`, { id })))
-    return leads
-  },
-  write: async (url) => {
-    const value = (count += 1)
-    // A write that timed out may still arrive after the next one.
-    const raise = "INSERT INTO t VALUES (1, ?) ON CONFLICT (k) DO UPDATE SET v = max(v, excluded.v)"
-    await execute(url, "CREATE TABLE IF NOT EXISTS t (k PRIMARY KEY, v)", [raise, value])
-    return value
-  },
-  writeLarge: (url) => execute(url, "CREATE TABLE IF NOT EXISTS large (v)", ["INSERT INTO large VALUES (?)", large()]),
-  writeLong: (url) =>
-    post(`${url}/db/execute?db_timeout=6s`, [
-      "INSERT INTO t WITH RECURSIVE c(x) AS (SELECT 1 UNION ALL SELECT x FROM c) SELECT 2, max(x) FROM c"
-    ]).catch(() => undefined),
-  read: async (url, { level }) => {
-    const text = await post(`${url}/db/query?level=${level}`, ["SELECT v FROM t"])
-    // An empty database is an answer too, and the oldest of all.
-    if (text.includes("no such table")) return 0
-    if (text.includes('"error"')) throw new Error(text)
-    const { results } = JSON.parse(text) as { results: Array<{ values?: Array<Array<number>> }> }
-    return results[0]?.values?.[0]?.[0] ?? 0
-  },
+  client: atRqlite,
+  write: (url) => raiseAtRqlite(atRqlite, url),
+  writeLarge: (url) =>
+    atRqlite.sql(url, "execute", "CREATE TABLE IF NOT EXISTS large (v)", ["INSERT INTO large VALUES (?)", large()]),
+  writeLong: (url) => atRqlite.sql(url, "execute?db_timeout=6s", endlessWrite).catch(() => undefined),
+  read: (url, { level }) =>
+    atRqlite.sql<number>(url, `query?level=${level}`, "SELECT v FROM t").then(
+      ([value = 0]) => value,
+      // An empty database is an answer too, and the oldest of all.
+      (error: Error) => (error.message.includes("no such table") ? 0 : Promise.reject(error))
+    ),
   ownBounds: { "freshness=2s": { ...local, level: "none&freshness=2s" }, freshness_strict: strictFreshness },
   behindProxy: strictFreshness
 }
-
-const key = btoa("trial")
 
 const etcd: ReadsEngine = {
   name: "etcd",
@@ -126,25 +97,12 @@ const etcd: ReadsEngine = {
       extraArguments: ["--pre-vote"],
       startTimeoutMillis: 120_000
     }),
-  lead: async ({ url }, nodes) => {
-    const status = await post(`${url}/v3/maintenance/status`, {})
-    const { header, leader } = JSON.parse(status) as { header: { member_id: string }; leader?: string }
-    if (leader === header.member_id) return true
-    const wish = { targetID: header.member_id }
-    await Promise.any(nodes.map((node) => post(`${node.url}/v3/maintenance/transfer-leadership`, wish)))
-    return false
-  },
-  write: async (url) => {
-    const { header } = JSON.parse(await post(`${url}/v3/kv/put`, { key, value: key })) as {
-      header: { revision: string }
-    }
-    return Number(header.revision)
-  },
-  writeLarge: (url) => post(`${url}/v3/kv/put`, { key: btoa("large"), value: large() }),
+  client: atEtcd,
+  write: (url) => atEtcd.put(url, "trial"),
+  writeLarge: (url) => atEtcd.put(url, "large", atob(large())),
   read: async (url, { serializable }) => {
-    const { kvs } = JSON.parse(await post(`${url}/v3/kv/range`, { key, serializable })) as {
-      kvs?: Array<{ mod_revision: string }>
-    }
+    const range = { key: btoa("trial"), serializable }
+    const { kvs } = await atEtcd.call<{ kvs?: Array<{ mod_revision: string }> }>(url, "kv/range", range)
     return Number(kvs?.[0]?.mod_revision ?? 0)
   },
   ownBounds: {},

@@ -1,9 +1,9 @@
 /** What a trial of reads found, the promises that it must keep, and its tables. */
-import { markdownTable } from "../harness/table.ts"
+import { markdownTable, seconds } from "../harness/table.ts"
 import type { Verdict } from "./judge.ts"
 
-/** Reads that the gate must have served, for "none was too old" to mean something. */
-export const servedMin = 20_000
+/** Reads that the gate must have served for each fault, for "none was too old" to mean something. */
+export const servedPerFault = 3000
 
 /** A read that takes longer has waited for something. */
 export const delayedMillis = 250
@@ -33,7 +33,8 @@ export interface ReadsReport {
 }
 
 /** The promises that the trial broke, one sentence each. */
-export const brokenPromises = ({ calmLocalShare, outlasted, ways }: ReadsReport): ReadonlyArray<string> => {
+export const brokenPromises = ({ calmLocalShare, faults, outlasted, ways }: ReadsReport): ReadonlyArray<string> => {
+  const servedMin = servedPerFault * faults.length
   const promised = ways.filter(({ isPromised }) => isPromised)
   const checks: ReadonlyArray<readonly [boolean, string]> = [
     ...promised.flatMap(({ name, olderThanClaimed, served, tooOld }) => [
@@ -55,7 +56,6 @@ export const brokenPromises = ({ calmLocalShare, outlasted, ways }: ReadsReport)
   return checks.flatMap(([holds, sentence]) => (holds ? [] : [sentence]))
 }
 
-const seconds = (millis: number): string => `${(millis / 1000).toFixed(1)} s`
 const millis = (value: number): string => `${Number(value.toPrecision(3))} ms`
 
 /** The report as Markdown. */

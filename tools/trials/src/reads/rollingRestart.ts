@@ -2,8 +2,10 @@
 import { Effect } from "effect"
 
 import { keepRaising } from "../harness/keepRaising.ts"
+import { makeLead } from "../harness/makeLead.ts"
 import { markdownTable } from "../harness/table.ts"
-import { patiently, scopedReads, startCluster, untilLeads } from "./cluster.ts"
+import { retry } from "../harness/waiting.ts"
+import { scopedReads, startCluster } from "./cluster.ts"
 import { linearizable, type ReadsEngine } from "./engines.ts"
 import { judge, type Verdict } from "./judge.ts"
 import { keepReading, level, reader, through } from "./readers.ts"
@@ -30,10 +32,13 @@ export interface RestartReport {
   readonly outages: ReadonlyArray<Outage>
 }
 
-/** Restarts each node, beginning with the voter, which leads. Then it pauses the voter. Takes about 90 s. */
-export const runRollingRestart = Effect.fnUntraced(function* (engine: ReadsEngine) {
+/**
+ * Restarts each node, beginning with the voter, which leads. Then it pauses the voter. `only` selects among these
+ * faults by name.
+ */
+export const runRollingRestart = Effect.fnUntraced(function* (engine: ReadsEngine, only: RegExp) {
   const { farNode, near: voter, nodes } = yield* startCluster(engine)
-  yield* untilLeads(engine, voter, nodes)
+  yield* makeLead(engine.client, voter, nodes)
   let writeUrl = voter.url
   const { writes } = yield* keepRaising(() => engine.write(writeUrl), "50 millis")
   const reads = yield* scopedReads({ store: `${engine.name}:${farNode.url}`, voter: voter.url, timeout: timeoutMillis })
@@ -49,12 +54,14 @@ export const runRollingRestart = Effect.fnUntraced(function* (engine: ReadsEngin
     { fault: "the voter hangs", node: voter, stop: voter.pause, start: voter.resume }
   ]
   const outages: Array<Outage> = []
-  for (const { fault, node, start, stop } of faults) {
+  for (const { fault, node, start, stop } of faults.filter((one) => only.test(one.fault))) {
     const others = nodes.filter((other) => other !== node)
     writeUrl = others[0]?.url ?? writeUrl
     const stoppingMillis = performance.now()
     yield* stop
-    const untilElected = others.map(({ url }) => patiently(Effect.tryPromise(() => engine.read(url, linearizable))))
+    const untilElected = others.map(({ url }) =>
+      Effect.promise(() => retry(() => engine.read(url, linearizable), 120_000))
+    )
     yield* Effect.all([Effect.sleep(timeoutMillis), ...untilElected], { concurrency: "unbounded" })
     const settledMillis = performance.now()
     yield* Effect.all([Effect.sleep("5 seconds"), Effect.orDie(start), Effect.sleep("5 seconds")])
@@ -72,6 +79,7 @@ export const runRollingRestart = Effect.fnUntraced(function* (engine: ReadsEngin
 
 /** The promises that the restarts broke, one sentence each. */
 export const brokenByRestarts = ({ outages, ways }: RestartReport): ReadonlyArray<string> => [
+  ...(outages.length === 0 ? ["no fault was chosen"] : []),
   ...ways
     .filter(({ olderThanClaimed, tooOld }) => tooOld + olderThanClaimed > 0)
     .map(({ name }) => `${name} served reads that were older than their bound or their age`),

@@ -5,21 +5,27 @@ import { type EngineNode, startHaproxy } from "@coterie/tools-engines"
 import type { Wan } from "@coterie/tools-wan"
 import { Effect } from "effect"
 
+import { startAgents } from "../harness/Agent.ts"
+import { bundleAgent } from "../harness/bundleAgent.ts"
+import { onWan } from "../harness/clusterOf.ts"
+import { logDirectory } from "../harness/directories.ts"
 import { type Acknowledged, keepRaising } from "../harness/keepRaising.ts"
-import { startAgents } from "../placement/agents.ts"
-import { patiently, scopedReads, startCluster, untilLeads } from "./cluster.ts"
+import { makeLauncher } from "../harness/Launcher.ts"
+import { makeLead } from "../harness/makeLead.ts"
+import { waitUntil } from "../harness/waiting.ts"
+import { scopedReads, startCluster } from "./cluster.ts"
 import type { ReadsEngine } from "./engines.ts"
 import { far, faultsOn } from "./faults.ts"
 import { judge } from "./judge.ts"
 import { keepReading, makeReaders, type Reader } from "./readers.ts"
-import { delayedMillis, type ReadsReport, servedMin } from "./report.ts"
+import { delayedMillis, type ReadsReport, servedPerFault } from "./report.ts"
 
 const say = (line: string) => Effect.sync(() => console.error(line))
 
-/** Takes about four minutes. */
-export const runReadsTrial = Effect.fnUntraced(function* (engine: ReadsEngine) {
+/** Runs the faults whose names match `only`. All of them take about four minutes. */
+export const runReadsTrial = Effect.fnUntraced(function* (engine: ReadsEngine, only: RegExp) {
   const { farNode, near, nodes, wan } = yield* startCluster(engine)
-  const lead = (node: number) => Effect.asVoid(untilLeads(engine, nodes[node] ?? near, nodes))
+  const lead = (node: number) => makeLead(engine.client, nodes[node] ?? near, nodes)
   yield* lead(0)
   const { withoutWrites, writes } = yield* keepRaising(() => engine.write(near.url), "50 millis")
   const proxyUrl = yield* startProxy(engine, wan, farNode)
@@ -37,17 +43,18 @@ export const runReadsTrial = Effect.fnUntraced(function* (engine: ReadsEngine) {
   const faults: Array<Period> = []
   const calmLocalShare = yield* Effect.gen(function* () {
     yield* Effect.forEach(readers, keepReading)
-    yield* Effect.sleep("20 seconds")
+    yield* Effect.sleep("10 seconds")
     const asked = gate.asked
     const calmUntil = performance.now()
     for (const [name, fault] of faultsOn({ wan, farNode, lead, writeLarge, writeLong, withoutWrites })) {
+      if (!only.test(name)) continue
       yield* say(`${engine.name}: the far node is ${name}`)
       const fromMillis = performance.now()
       yield* Effect.andThen(fault, recovered)
       faults.push({ name, fromMillis, toMillis: performance.now() })
     }
     yield* Effect.repeat(Effect.sleep("1 second"), {
-      until: () => gate.answers.length >= servedMin,
+      until: () => gate.answers.length >= servedPerFault * faults.length,
       times: 300
     })
     return (
@@ -108,8 +115,7 @@ const availability = (fault: Period, { ended, name }: Reader) => {
   }
 }
 
-const untilLocal = (gate: Reader) =>
-  patiently(Effect.filterOrFail(Effect.tryPromise(gate.read), ({ isLocal }) => isLocal === true))
+const untilLocal = (gate: Reader) => waitUntil("a local read", async () => (await gate.read()).isLocal === true)
 
 /** An agent beside the far node, and HAProxy with the manual's configuration, without its backup servers. */
 const startProxy = Effect.fnUntraced(function* (engine: ReadsEngine, wan: Wan, farNode: EngineNode) {
@@ -121,7 +127,8 @@ const startProxy = Effect.fnUntraced(function* (engine: ReadsEngine, wan: Wan, f
     locality: { enabled: false },
     election: { strategy: "none" }
   }
-  yield* startAgents([{ ...wan.node(far), index: 0 }], settings)
+  const launcher = yield* makeLauncher(yield* bundleAgent, yield* logDirectory("trial"))
+  yield* startAgents(launcher, [{ ...onWan(wan.node(far)), settings }])
   const page = readFileSync(new URL("../../../../docs/developers/reads.md", import.meta.url), "utf8")
   return yield* startHaproxy((address) =>
     (/```haproxy\n([^`]*)/.exec(page)?.[1] ?? "")

@@ -7,16 +7,13 @@ import { readFileSync, rmSync } from "node:fs"
 import { join } from "node:path"
 import { promisify } from "node:util"
 
-import { httpAnswer, listens, pollUntil } from "@coterie/tools-engines"
+import { httpAnswer, listens } from "@coterie/tools-engines"
 import { Effect, type Scope } from "effect"
 
 import { Launcher } from "../harness/Launcher.ts"
 import type { Program } from "../harness/Program.ts"
+import { until } from "../harness/waiting.ts"
 import { type LeadersReport, watchLeaders } from "./watchLeaders.ts"
-
-/** Waits for a condition of the trial, for two minutes at most. */
-export const until = (what: string, holds: () => Promise<boolean> | boolean): Promise<void> =>
-  pollUntil(async () => ((await holds()) ? undefined : what), { timeoutMillis: 120_000, intervalMillis: 100 })
 
 /** Starts nothing yet; every process ends with the scope. */
 export const makeAgents = (program: string, directory: string): Effect.Effect<Agents, never, Scope.Scope> =>

@@ -5,7 +5,7 @@ import { join } from "node:path"
 import { type ChangingCluster, EngineProcess, freePorts, locate } from "@coterie/tools-engines"
 import { Effect } from "effect"
 
-import { until } from "./Agents.ts"
+import { until } from "../harness/waiting.ts"
 
 /** For each server of the hub. The system chooses the port, as new servers copy the file of the first. */
 export const hubConfiguration = `leafnodes { listen: "127.0.0.1:-1" }`

@@ -5,7 +5,8 @@
 import { type ChangingCluster, type NewPlace, startWriter, type WriteReport } from "@coterie/tools-engines"
 import { Effect, type Scope } from "effect"
 
-import { type Agents, until } from "./Agents.ts"
+import { until } from "../harness/waiting.ts"
+import type { Agents } from "./Agents.ts"
 
 /** What the writer saw during plain transfers of leadership, and during the replacements. */
 export interface ReplaceReport {

@@ -5,7 +5,8 @@
 import { type EngineNode, startValkeyCluster, startWriter } from "@coterie/tools-engines"
 import { Effect } from "effect"
 
-import { makeAgents, until } from "./Agents.ts"
+import { until } from "../harness/waiting.ts"
+import { makeAgents } from "./Agents.ts"
 import type { ReplaceReport } from "./replaceAll.ts"
 
 const addressOf = ({ ports }: EngineNode) => `127.0.0.1:${ports["client"]}`

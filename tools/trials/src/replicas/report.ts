@@ -1,10 +1,8 @@
 /** What the trial prints. */
 import type { SeedResult } from "../harness/runPlans.ts"
-import { markdownTable } from "../harness/table.ts"
+import { markdownTable, seconds } from "../harness/table.ts"
 import { type History, necessaryMoves, pausesOf } from "./core/brokenPromises.ts"
 import type { Plan, Round } from "./core/planSeed.ts"
-
-export const seconds = (ms: number): string => `${(ms / 1000).toFixed(1)} s`
 
 const describeRound = ({ change, faults }: Round): string => {
   const named = faults.map((fault) => `${fault.kind} of ${"node" in fault ? fault.node : "the coordinator"}`)

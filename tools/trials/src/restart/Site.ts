@@ -2,14 +2,15 @@
 import { mkdirSync, readdirSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 
-import { type EngineNode, engines, freePorts, listens, locate } from "@coterie/tools-engines"
+import { type EngineKind, type EngineNode, engines, listens, locate } from "@coterie/tools-engines"
 import { Effect, Schedule } from "effect"
 
-import { clusterOf } from "../harness/clusterOf.ts"
+import { startAgents } from "../harness/Agent.ts"
+import { onLoopback } from "../harness/clusterOf.ts"
 import { tempDirectory } from "../harness/directories.ts"
 import { makeLauncher } from "../harness/Launcher.ts"
-import type { Cluster, Kind, Scenario } from "./scenarios.ts"
-import { until } from "./until.ts"
+import { waitUntil } from "../harness/waiting.ts"
+import type { Cluster, Scenario } from "./scenarios.ts"
 
 /** How long a node is down. */
 const downTime = "1 second"
@@ -37,7 +38,7 @@ const makeRestarter = Effect.map(Effect.scope, (scope) => {
     yield* Effect.andThen(node.stop, Effect.sleep(downTime))
     yield* Effect.forkIn(Effect.ignore(node.restart), scope)
     const { hostname, port } = new URL(node.url)
-    yield* until(`the port of ${node.id}`, async () => (await listens(Number(port), hostname)) === undefined)
+    yield* waitUntil(`the port of ${node.id}`, async () => (await listens(Number(port), hostname)) === undefined)
     if (!isSlow) return
     yield* node.pause
     paused.add(node)
@@ -78,7 +79,7 @@ export const startSite = Effect.fnUntraced(function* (program: string, scenario:
   const { paused, restart } = yield* makeRestarter
   const turns = Map.groupBy(nodes, ({ url }) => new URL(url)[by === "host" ? "hostname" : "port"])
   const hasRequest = () => readdirSync(requests).length > 0
-  const nextRequest = until("a request to restart", hasRequest)
+  const nextRequest = waitUntil("a request to restart", hasRequest)
   return {
     scenario,
     cluster,
@@ -105,9 +106,9 @@ export const startSite = Effect.fnUntraced(function* (program: string, scenario:
       const [word = ""] = file.split("_")
       const turn = turns.get(word) ?? (yield* Effect.die(`no node has the ${by} ${word}`))
       const beside = turn.flatMap(({ id }) => agents.get(id) ?? [])
-      yield* Effect.promise(() => Promise.all(beside.map((agent) => agent.stop(30_000))))
+      yield* Effect.forEach(beside, ({ stop }) => stop, { concurrency: "unbounded" })
       yield* restart(turn, isSlow)
-      for (const agent of beside) agent.start()
+      for (const agent of beside) agent.process.start()
       return word
     })
   }
@@ -116,7 +117,7 @@ export const startSite = Effect.fnUntraced(function* (program: string, scenario:
 /** What `startSite` returns. */
 export type Site = Effect.Success<ReturnType<typeof startSite>>
 
-const engineFlags = (kind: Kind, { directory, nodes }: Cluster): ReadonlyArray<string> => {
+const engineFlags = (kind: EngineKind, { directory, nodes }: Cluster): ReadonlyArray<string> => {
   const address = `--engine=${nodes[0]?.url}`
   if (kind !== "nats") return [address]
   const password = join(directory, "system-password")
@@ -125,25 +126,25 @@ const engineFlags = (kind: Kind, { directory, nodes }: Cluster): ReadonlyArray<s
 }
 
 /** Starts the agents, if any. `begin` starts a command. */
-const startCoterie = Effect.fnUntraced(function* (program: string, kind: Kind, cluster: Cluster, hasAgents: boolean) {
+const startCoterie = Effect.fnUntraced(function* (
+  program: string,
+  kind: EngineKind,
+  cluster: Cluster,
+  hasAgents: boolean
+) {
   const launcher = yield* makeLauncher(program, cluster.directory)
-  const ports = hasAgents ? yield* Effect.promise(() => freePorts(2 * cluster.nodes.length)) : []
-  const places = (hasAgents ? cluster.nodes : []).map(({ id, url }, index) => ({
-    id,
-    url,
-    ops: `127.0.0.1:${ports[2 * index]}`,
-    peer: `127.0.0.1:${ports[2 * index + 1]}`
-  }))
-  const configOf = clusterOf(places)
-  const sectionsOf = (url: string) => ({
+  const nodes = hasAgents ? cluster.nodes : []
+  const settingsOf = (url: string) => ({
     membership: { interval: "500ms" },
-    election: { voters: places.slice(0, 3).map(({ id }) => id), lease: "3s" },
+    election: { voters: nodes.slice(0, 3).map(({ id }) => id), lease: "3s" },
     drain: { readinessDelay: "100ms" },
     backend: { kind, url, ...(kind === "nats" && { system: { username: "sys", password: "sys" } }) }
   })
+  const places = yield* onLoopback(nodes.map(({ id, url }) => ({ id, settings: settingsOf(url) })))
+  const agents = yield* startAgents(launcher, places)
   const access = hasAgents ? [`--endpoint=${places[0]?.ops}`] : engineFlags(kind, cluster)
   return {
-    agents: new Map(places.map((at) => [at.id, launcher.agent(at.id, configOf(at, sectionsOf(at.url)))])),
+    agents: new Map(agents.map((agent) => [agent.id, agent])),
     begin: (...[name = "", ...words]: ReadonlyArray<string>) => launcher.run([name, ...access, ...words])
   }
 })

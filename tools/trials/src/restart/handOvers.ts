@@ -8,8 +8,8 @@ import { type RedisSetup, type RedisSetupOptions, startRedisSetup, version } fro
 import { Effect, Schedule, type Scope } from "effect"
 
 import { makeLauncher } from "../harness/Launcher.ts"
+import { waitUntil } from "../harness/waiting.ts"
 import { sentinelClients, writesIn } from "./sentinelClients.ts"
-import { until } from "./until.ts"
 
 const downAfterMillis = 5000
 
@@ -38,11 +38,11 @@ const conditions = {
 
 type Condition = keyof typeof conditions
 
-/** Twenty handovers, six of them in a bad condition. */
-const schedule = Array.from({ length: 20 }, (_, index): Condition => {
+/** Of twenty handovers, six are in a bad condition. */
+const conditionAt = (index: number): Condition => {
   const bad = ["a lagging replica", "a dead Sentinel", "a down-after of 1 s"] as const
   return (index % 3 === 2 ? bad[Math.floor(index / 3) % 3] : undefined) ?? "healthy"
-})
+}
 
 /** What one handover has cost. */
 export interface HandOverReport {
@@ -62,9 +62,13 @@ export interface HandOverReport {
 
 /**
  * Starts a primary with two replicas and three Sentinels, and reports each handover. `program` is the bundled
- * `coterie`.
+ * `coterie`. It hands over `count` times, and a plain `SENTINEL FAILOVER` follows for every six of those.
  */
-export const tryHandOvers = Effect.fnUntraced(function* (program: string, engine: RedisSetupOptions["engine"]) {
+export const tryHandOvers = Effect.fnUntraced(function* (
+  program: string,
+  engine: RedisSetupOptions["engine"],
+  count: number
+) {
   const setup = yield* startRedisSetup({ engine, topology: "sentinel", downAfterMillis })
   const launcher = yield* makeLauncher(program, setup.directory)
   const server = `${engine.replace(/\d$/, "")} ${version(engine)}`
@@ -83,7 +87,7 @@ export const tryHandOvers = Effect.fnUntraced(function* (program: string, engine
     const moreWrites = Effect.forEach(writers, ({ name, run: { printed } }) =>
       Effect.suspend(() => {
         const { length } = printed()
-        return until(`writes of ${name}`, () => printed().length > length + 300)
+        return waitUntil(`writes of ${name}`, () => printed().length > length + 300)
       })
     )
     yield* moreWrites
@@ -94,7 +98,7 @@ export const tryHandOvers = Effect.fnUntraced(function* (program: string, engine
       )
     )
     const isAsked = !said.startsWith("exit code 5")
-    if (how !== "Coterie") yield* until("the promotion", () => promotionsIn(setup) > promotionsSeen)
+    if (how !== "Coterie") yield* waitUntil("the promotion", () => promotionsIn(setup) > promotionsSeen)
     const { primary } = yield* setup.settled("any")
     yield* moreWrites
     yield* Effect.forEach(writers, ({ run }) => Effect.promise(() => run.kill()))
@@ -113,8 +117,8 @@ export const tryHandOvers = Effect.fnUntraced(function* (program: string, engine
     return report
   })
 
-  const ours = yield* Effect.forEach(schedule, (condition) => round("Coterie", condition))
-  return [...(yield* Effect.replicateEffect(round("`SENTINEL FAILOVER`", "healthy"), 3)), ...ours]
+  const ours = yield* Effect.forEach(Array.from({ length: count }), (_, index) => round("Coterie", conditionAt(index)))
+  return [...(yield* Effect.replicateEffect(round("`SENTINEL FAILOVER`", "healthy"), Math.floor(count / 6))), ...ours]
 }, Effect.scoped)
 
 /** The Sentinels need some seconds to see the last handover, so a refusal in a healthy cluster is tried again. */

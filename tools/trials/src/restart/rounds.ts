@@ -2,12 +2,11 @@
  * Three rounds under a writer: `coterie restart`, the same until it is killed, and the usual script. The first turn is
  * slow to catch up.
  */
-import { startWriter, version } from "@coterie/tools-engines"
+import { askText, clientOf, type EngineNode, redisThrough, startWriter, version } from "@coterie/tools-engines"
 import { type Duration, Effect, Fiber, Schedule } from "effect"
 
-import { leads, runningVersion } from "./askNode.ts"
+import { waitUntil } from "../harness/waiting.ts"
 import type { Site } from "./Site.ts"
-import { until } from "./until.ts"
 
 /** The demands that a round has broken. */
 type Broken = ReadonlyArray<string>
@@ -47,7 +46,7 @@ export type RoundReport = Effect.Success<ReturnType<typeof underWriter>>
 
 const leadersOf = ({ cluster: { nodes }, scenario: { kind } }: Site): Effect.Effect<ReadonlyArray<string>> =>
   Effect.map(
-    Effect.filter(nodes, (node) => Effect.promise(() => leads[kind](node))),
+    Effect.filter(nodes, (node) => Effect.promise(() => clientOf(kind, 5000).leads(node))),
     (leaders) => leaders.map(({ id }) => id)
   )
 
@@ -65,13 +64,13 @@ const runRestart = Effect.fnUntraced(function* (site: Site, killsAfter?: Duratio
   const served = [] as Array<string>
   const broken = [] as Array<string>
   for (;;) {
-    yield* until("a request or the end", () => site.hasRequest() || command.exit !== undefined)
+    yield* waitUntil("a request or the end", () => site.hasRequest() || command.exit !== undefined)
     if (!site.hasRequest()) break
     if (site.paused.size > 0) broken.push("a turn began while the slow node was behind")
     served.push(yield* site.serveRequest(served.length === 0))
   }
   yield* Fiber.interrupt(killing)
-  yield* until("the slow node", () => site.paused.size === 0)
+  yield* waitUntil("the slow node", () => site.paused.size === 0)
   const said = yield* command.ended
   console.error(said)
   return { said, served, broken }
@@ -101,6 +100,15 @@ export const withCoterie = (site: Site) =>
       ]
     })
   )
+
+const send = redisThrough(({ ports }: EngineNode) => ({ host: "127.0.0.1", port: ports["client"] ?? 0 }), 5000)
+
+/** The version that a server of NATS or Redis runs. */
+const runningVersion = async (node: EngineNode): Promise<string | undefined> => {
+  const { monitor } = node.ports
+  const text = await (monitor === undefined ? send(node, "INFO") : askText(`http://127.0.0.1:${monitor}/varz`))
+  return /(?:redis_version:|"version":\s*")([\d.]+)/.exec(text)?.[1]
+}
 
 const notUpgraded = ({ cluster, scenario }: Site): Effect.Effect<Broken> =>
   scenario.upgradesFrom === undefined

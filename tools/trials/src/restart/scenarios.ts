@@ -1,5 +1,6 @@
 /** The clusters that the trial restarts. */
 import {
+  type EngineKind,
   type EngineName,
   type EngineNode,
   type EngineStartError,
@@ -14,9 +15,6 @@ import { Effect, type Scope } from "effect"
 
 import { addSingleReplicas } from "./singleReplicas.ts"
 
-/** The kinds of `backend`. */
-export type Kind = "rqlite" | "etcd" | "nats" | "valkey" | "sentinel"
-
 /** A running cluster. */
 export interface Cluster {
   readonly directory: string
@@ -30,7 +28,7 @@ export interface Cluster {
 /** A cluster, and how it is restarted. */
 export interface Scenario {
   readonly engine: EngineName
-  readonly kind: Kind
+  readonly kind: EngineKind
   /** What sets it apart, for the table. */
   readonly remark?: string
   /** What the command stops. Default: one node. */

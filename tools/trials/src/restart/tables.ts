@@ -16,17 +16,15 @@ export interface RestartRow {
 export const restartTable = (rows: ReadonlyArray<RestartRow>): string =>
   markdownTable(
     ["cluster", "round", "duration", "acknowledged writes", "lost", "failed", "longest gap"],
-    rows.map(({ cluster, how, report: { acknowledged, duration, failed, longestShardGapMillis, lost } }) =>
-      [
-        cluster,
-        how,
-        `${Math.round(Duration.toSeconds(duration))} s`,
-        acknowledged,
-        lost,
-        failed,
-        `${longestShardGapMillis} ms`
-      ].map(String)
-    )
+    rows.map(({ cluster, how, report: { acknowledged, duration, failed, longestShardGapMillis, lost } }) => [
+      cluster,
+      how,
+      `${Math.round(Duration.toSeconds(duration))} s`,
+      acknowledged,
+      lost,
+      failed,
+      `${longestShardGapMillis} ms`
+    ])
   )
 
 const sum = (values: ReadonlyArray<number>): number => values.reduce((total, value) => total + value, 0)

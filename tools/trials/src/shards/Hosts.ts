@@ -1,12 +1,14 @@
 /** The trial's processes, each in its network namespace, and the history that they write. */
-import { type ChildProcess, spawn } from "node:child_process"
+import type { ChildProcess } from "node:child_process"
 import { once } from "node:events"
 import { appendFileSync, closeSync, openSync, readFileSync } from "node:fs"
 import { join } from "node:path"
 
 import { eventsOf, type HistoryEvent, type TrialReport } from "@coterie/tools-simulator/promises/shards/History"
 
-import { type Command, type HostSettings, now } from "./protocol.ts"
+import { startChild } from "../harness/children.ts"
+import { now } from "../harness/now.ts"
+import type { Command, HostSettings } from "./protocol.ts"
 
 /** How to start a host. */
 export interface HostPlan {
@@ -84,9 +86,8 @@ export class Hosts {
       process: name,
       historyFile
     } satisfies HostSettings)
-    const [program, ...words] = [...command, argument]
     const log = openSync(join(this.#folder, `${name}.log`), "w")
-    const child = spawn(program, words, { stdio: ["ignore", log, log, "ipc"] })
+    const child = startChild([...command, argument], { stdio: ["ignore", log, log, "ipc"] })
     closeSync(log)
     const running = {
       name,

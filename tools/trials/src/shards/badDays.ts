@@ -6,9 +6,11 @@ import { eventsOf } from "@coterie/tools-simulator/promises/shards/History"
 import { missingService } from "@coterie/tools-simulator/promises/shards/missingService"
 import { Effect } from "effect"
 
+import { now } from "../harness/now.ts"
 import { drawFrom } from "../harness/randomNumbers.ts"
-import { now, shardOptions } from "./protocol.ts"
-import { allHosts, type Cluster, recover, Stuck, waitFor } from "./startCluster.ts"
+import { Stuck, waitFor } from "../harness/waiting.ts"
+import { shardOptions } from "./protocol.ts"
+import { allHosts, type Cluster, recover } from "./startCluster.ts"
 
 const storeOutage = 40_000
 

@@ -17,11 +17,12 @@ import {
 import type { CallKind, Method, ProcessReport } from "@coterie/tools-simulator/promises/shards/History"
 import { Pool } from "pg"
 
+import { now } from "../harness/now.ts"
 import { drawFrom } from "../harness/randomNumbers.ts"
 import { openLedger } from "./ledger.ts"
 import { appendToLedger, type CopyAnswer, type LedgerCopy, ledgerState } from "./ledgerState.ts"
 import { serveLiveKeys, useLiveKeys, type Watch } from "./liveKeys.ts"
-import { type Command, type HostSettings, now, shardOptions } from "./protocol.ts"
+import { type Command, type HostSettings, shardOptions } from "./protocol.ts"
 import { readAtRandom } from "./readAtRandom.ts"
 
 interface Question {

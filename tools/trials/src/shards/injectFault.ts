@@ -1,8 +1,9 @@
 /** Makes one fault happen, and returns when it is over. The cluster may still be recovering then. */
 import { Effect } from "effect"
 
+import { waitFor } from "../harness/waiting.ts"
 import type { Fault } from "./planFaults.ts"
-import { allHosts, type Cluster, recover, waitFor } from "./startCluster.ts"
+import { allHosts, type Cluster, recover } from "./startCluster.ts"
 
 /** Injects the fault, during a burst of calls. */
 export const injectFault = Effect.fnUntraced(function* (cluster: Cluster, fault: Fault) {

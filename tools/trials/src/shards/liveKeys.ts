@@ -11,8 +11,9 @@ import type { OwnedShard, RunningShards, ShardCallFailed } from "@coterie/rebala
 import type { ChannelReport } from "@coterie/tools-simulator/promises/shards/History"
 import { WebSocket, WebSocketServer } from "ws"
 
+import { now } from "../harness/now.ts"
 import type { Draw } from "../harness/randomNumbers.ts"
-import { type HostSettings, now } from "./protocol.ts"
+import type { HostSettings } from "./protocol.ts"
 
 /** What a subscription asks. */
 export interface Watch {

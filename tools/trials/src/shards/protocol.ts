@@ -1,5 +1,4 @@
 /** What the trial and its hosts agree on. */
-import process from "node:process"
 
 import type { CallKind } from "@coterie/tools-simulator/promises/shards/History"
 
@@ -46,6 +45,3 @@ export type Command =
       readonly kinds: ReadonlyArray<CallKind>
       readonly timeoutMillis: number
     }
-
-/** Milliseconds on the machine's monotonic clock. */
-export const now = (): number => Number(process.hrtime.bigint()) / 1e6

@@ -9,12 +9,14 @@ import { type Coverage, coverageOf, gapsIn } from "@coterie/tools-simulator/prom
 import { eventsOf, type History } from "@coterie/tools-simulator/promises/shards/History"
 import { Effect } from "effect"
 
+import { now } from "../harness/now.ts"
+import { waitFor } from "../harness/waiting.ts"
 import { badDayOptions, goThroughBadDays } from "./badDays.ts"
 import { injectFault } from "./injectFault.ts"
 import { readLedger } from "./ledger.ts"
 import { type Fault, planFaults, planStandbys } from "./planFaults.ts"
-import { now, shardOptions } from "./protocol.ts"
-import { allHosts, type Cluster, type ClusterOptions, recover, startCluster, waitFor } from "./startCluster.ts"
+import { shardOptions } from "./protocol.ts"
+import { allHosts, type Cluster, type ClusterOptions, recover, startCluster } from "./startCluster.ts"
 
 /** What to run. */
 export interface ShardsTrialOptions extends ClusterOptions {

@@ -6,14 +6,14 @@ import { randomBytes } from "node:crypto"
 import { join } from "node:path"
 
 import { shardOfKey } from "@coterie/rebalancer/-/src/shards/core/shardOfKey.ts"
-import { pollUntil, PollTimeout, type Postgres, startPostgres } from "@coterie/tools-engines"
+import { type Postgres, startPostgres } from "@coterie/tools-engines"
 import { missingService, recoveryMillis } from "@coterie/tools-simulator/promises/shards/missingService"
 import { startWan, type Wan } from "@coterie/tools-wan"
-import { Effect, Schema } from "effect"
+import { Effect } from "effect"
 
-import { boundToUs } from "../harness/boundToUs.ts"
 import { drawFrom } from "../harness/randomNumbers.ts"
 import { isRedis } from "../harness/redisSetups.ts"
+import { type Stuck, waitFor } from "../harness/waiting.ts"
 import { type HostPlan, Hosts } from "./Hosts.ts"
 import { kubernetesStore, postgresStore, type TrialStore } from "./leaseStores.ts"
 import { createLedger } from "./ledger.ts"
@@ -21,9 +21,6 @@ import { type Place, planStandbys } from "./planFaults.ts"
 import { type HostSettings, shardOptions } from "./protocol.ts"
 import { redisStore } from "./redisStore.ts"
 import { type Relay, startRelay } from "./startRelay.ts"
-
-/** The cluster did not get somewhere in a minute, so the run cannot go on. */
-export class Stuck extends Schema.TaggedError<Stuck>()("Stuck", { message: Schema.String }) {}
 
 /** Which cluster to start. */
 export interface ClusterOptions {
@@ -89,7 +86,7 @@ export const startCluster = Effect.fnUntraced(function* (
         ? { self, peers, secret, stateFile: join(folder, `${self}.state`) }
         : { self, host: address, ...store.optionsAt(relays[host]?.url ?? "") }
     const onSigterm = draw.pick(["nothing", "stop", "drainAndStop"] as const)
-    const command = [...execPrefix, ...boundToUs, process.execPath, program]
+    const command = [...execPrefix, process.execPath, program]
     return {
       command,
       settings: { seed: draw.below(2 ** 32), database, keys, standbys, onSigterm, meeting, timing }
@@ -103,16 +100,9 @@ export const startCluster = Effect.fnUntraced(function* (
   return { place, hosts, wan, postgres, store, relays } satisfies Cluster
 })
 
-/** Polls until `missing` gives undefined. */
-export const waitFor = (missing: () => Promise<string | undefined> | string | undefined): Effect.Effect<void, Stuck> =>
-  Effect.tryPromise({
-    try: (signal) => pollUntil(missing, { timeoutMillis: recoveryMillis, intervalMillis: 100, signal }),
-    catch: (cause) => new Stuck({ message: cause instanceof PollTimeout ? cause.message : String(cause) })
-  })
-
 /** Records that no fault is active, and waits until every shard runs. */
 export const recover = ({ hosts }: Cluster): Effect.Effect<void, Stuck> =>
   Effect.suspend(() => {
     const calm = hosts.record({ _tag: "Calm", processes: hosts.names })
-    return waitFor(() => missingService(hosts.events(), calm, shardOptions.shards))
+    return waitFor(() => missingService(hosts.events(), calm, shardOptions.shards), recoveryMillis)
   })

@@ -2,13 +2,13 @@
  * One seed of `trial:stores`: three replicas, two ticks, and between those the death of the machine that runs the most
  * jobs.
  */
-import { spawn } from "node:child_process"
 
 import { shardOfKey } from "@coterie/rebalancer/-/src/shards/core/shardOfKey.ts"
 import { Effect, Fiber } from "effect"
 
-import { boundToUs } from "../harness/boundToUs.ts"
-import { waitFor } from "../shards/startCluster.ts"
+import { scopedChild } from "../harness/children.ts"
+import { now } from "../harness/now.ts"
+import { waitFor } from "../harness/waiting.ts"
 import { brokenDemands, deadlineOf, type Recording, resumptions } from "./core/brokenDemands.ts"
 import { type Plan, shardCount, timetable } from "./core/planSeed.ts"
 import type { Event, Order, ReplicaSettings } from "./core/protocol.ts"
@@ -16,8 +16,6 @@ import { startStore } from "./startStore.ts"
 
 /** The program of each replica, as a bundle. */
 export const replicaModule = new URL("replica.ts", import.meta.url)
-
-const now = () => Number(process.hrtime.bigint()) / 1e6
 
 const candidates = Array.from({ length: 100 }, (_, index) => `room-${index}`)
 const keys = Array.from(
@@ -28,11 +26,8 @@ const keys = Array.from(
 const headStartMillis = 1000
 
 const startReplica = Effect.fnUntraced(function* (program: string, settings: ReplicaSettings, events: Array<Event>) {
-  const [command, ...words] = [...boundToUs, process.execPath, "--no-warnings", program, JSON.stringify(settings)]
-  const child = yield* Effect.acquireRelease(
-    Effect.sync(() => spawn(command, words, { stdio: ["ignore", "ignore", "inherit", "ipc"] })),
-    (started) => Effect.sync(() => started.kill("SIGKILL"))
-  )
+  const command = [process.execPath, "--no-warnings", program, JSON.stringify(settings)]
+  const child = yield* scopedChild(command, { stdio: ["ignore", "ignore", "inherit", "ipc"] })
   child.on("message", (event: Event) => events.push(event))
   return { child, name: settings.self, send: (order: Order) => void child.send(order, () => {}) }
 })

@@ -6,7 +6,7 @@ import { Effect, type Scope } from "effect"
 import { Pool } from "pg"
 
 import { tempDirectory } from "../harness/directories.ts"
-import { waitFor } from "../shards/startCluster.ts"
+import { waitFor } from "../harness/waiting.ts"
 import { leaseMillis, lockedJob, type Plan } from "./core/planSeed.ts"
 import type { Database } from "./core/protocol.ts"
 import { readRecipes } from "./recipes.ts"

@@ -3,7 +3,7 @@ import { Effect } from "effect"
 import { assert, it } from "vitest"
 
 import { brokenPromises } from "../../src/placement/brokenPromises.ts"
-import { etcdEngine } from "../../src/placement/etcdEngine.ts"
+import { etcdEngine } from "../../src/placement/raftEngines.ts"
 import { runTrial } from "../../src/placement/runTrial.ts"
 import { scenarios } from "../../src/placement/scenarios.ts"
 import { quick } from "../../src/placement/trialCommand.ts"

@@ -3,10 +3,10 @@ import { assert, describe, layer } from "@effect/vitest"
 import { Context, Effect, Layer } from "effect"
 
 import { bundleAgent } from "../../src/harness/bundleAgent.ts"
+import { waitUntil } from "../../src/harness/waiting.ts"
 import { withCoterie } from "../../src/restart/rounds.ts"
 import { scenarios } from "../../src/restart/scenarios.ts"
 import { type Site, startSite } from "../../src/restart/Site.ts"
-import { until } from "../../src/restart/until.ts"
 
 class Shared extends Context.Service<Shared, Site>()("@coterie/tools-trials/test/restart/trial.nightly.test/Shared") {}
 
@@ -36,7 +36,7 @@ describe.skipIf(!requireEngine("etcd", "rolling restarts").available)("coterie r
       Effect.gen(function* () {
         const site = yield* Shared
         const first = site.begin("restart", "n2", "--", "true")
-        yield* until("the wait", () => first.printed().includes("the same process still answers"))
+        yield* waitUntil("the wait", () => first.printed().includes("the same process still answers"))
         assert.strictEqual(yield* drained(site), "drained: n2")
         assert.match(yield* site.begin("restart", "n3", "--", "true").ended, /^exit code 5.*is restarting nodes/s)
         first.signal("SIGINT")
@@ -51,7 +51,7 @@ describe.skipIf(!requireEngine("etcd", "rolling restarts").available)("coterie r
         const site = yield* Shared
         const words = ["restart", "n1", "--", ...site.command]
         const first = site.begin(...words)
-        yield* until("the wait", () => first.printed().includes("the same process still answers"))
+        yield* waitUntil("the wait", () => first.printed().includes("the same process still answers"))
         first.signal("SIGKILL")
         yield* site.serveRequest(false)
         yield* Effect.repeat(

@@ -4,7 +4,7 @@ import { strictEqual } from "node:assert"
 import { startNatsCluster } from "@coterie/tools-engines"
 import { Effect } from "effect"
 
-import { createStreams, freshMillis, metricOf, startAgents, until } from "../../scale/axes/natsFleet.ts"
+import { createStreams, freshMillis, startAgents, untilAbove } from "../../scale/axes/natsFleet.ts"
 import { type Comparison, type Feature, type Input, type Sample, sizesOf } from "../Comparison.ts"
 import { coterieCommand } from "../coterieCommand.ts"
 import { timeOften, timeOnce, timeProgram } from "../timing.ts"
@@ -15,8 +15,7 @@ const startFleet = Effect.fnUntraced(function* (size: number) {
   const cluster = yield* startNatsCluster()
   yield* createStreams(cluster, size)
   const agents = yield* startAgents(cluster, {})
-  for (const agent of agents)
-    yield* until(async () => ((await metricOf(agent, "locality_decisions_total")) > size ? undefined : "no pass yet"))
+  for (const agent of agents) yield* untilAbove(agent, "locality_decisions_total", size)
   const { endpoint } = yield* Effect.fromNullishOr(agents[0])
   return { endpoint, engine: cluster.nodes[0]?.url ?? "", monitor: cluster.monitorUrls[0] ?? "", askedAtMillis: 0 }
 })

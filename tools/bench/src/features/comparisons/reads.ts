@@ -5,7 +5,7 @@ import { join } from "node:path"
 import { openReads, Reads, type ReadTarget } from "@coterie/locality"
 import { ShardKind } from "@coterie/rebalancer"
 import { runShards } from "@coterie/rebalancer/runShards"
-import { httpAnswer, startRqliteCluster } from "@coterie/tools-engines"
+import { askWith, rqliteClient, startRqliteCluster } from "@coterie/tools-engines"
 import { tempDirectory } from "@coterie/tools-trials/harness/directories"
 import { drawFrom } from "@coterie/tools-trials/harness/randomNumbers"
 import { Cache, Context, Effect, Layer, Schema } from "effect"
@@ -22,13 +22,12 @@ const tableRows = 1000
 const startRqlite = Effect.gen(function* () {
   const url = (yield* startRqliteCluster({ voters: 1 })).nodes[0]?.url ?? ""
   const draw = drawFrom(1)
-  const inserts = Array.from({ length: tableRows }, (_, id) => [
-    "INSERT INTO notes VALUES(?, ?)",
-    id,
-    drawText(draw, 12)
-  ])
-  const body = JSON.stringify([["CREATE TABLE notes(id INTEGER PRIMARY KEY, note TEXT)"], ...inserts])
-  yield* Effect.promise(() => httpAnswer(`${url}/db/execute?transaction`, { method: "POST", body }))
+  const inserts = Array.from(
+    { length: tableRows },
+    (_, id) => ["INSERT INTO notes VALUES(?, ?)", id, drawText(draw, 12)] as const
+  )
+  const create = "CREATE TABLE notes(id INTEGER PRIMARY KEY, note TEXT)"
+  yield* Effect.promise(() => rqliteClient(askWith()).sql(url, "execute?transaction", create, ...inserts))
   return url
 })
 

@@ -6,7 +6,15 @@ import { Duration, Effect, Schedule } from "effect"
 import { overReplicaShare } from "../../harness/overReplicaShare.ts"
 import { cpuMillisOf } from "../../harness/processCost.ts"
 import type { Axis, AxisRun, Phase } from "../Axis.ts"
-import { type Agent, createStreams, freshMillis, metricOf, startAgents, stepDownSeconds, until } from "./natsFleet.ts"
+import {
+  type Agent,
+  createStreams,
+  freshMillis,
+  metricOf,
+  startAgents,
+  stepDownSeconds,
+  untilAbove
+} from "./natsFleet.ts"
 
 const requestsPerSecondMax = 10
 
@@ -129,8 +137,7 @@ const start = Effect.fnUntraced(function* (size: number, locality: object) {
   const first = yield* Effect.fromNullishOr(agents[0])
   // Loading the sources costs the same at every size.
   yield* costOf("load", agents)
-  for (const agent of agents)
-    yield* until(async () => ((await metricOf(agent, "locality_decisions_total")) > size ? undefined : "no pass yet"))
+  for (const agent of agents) yield* untilAbove(agent, "locality_decisions_total", size)
   yield* Effect.sleep(settleTime)
   return { cluster, agents, first, directSeconds, phase: yield* costOf("start", agents) }
 })
@@ -163,7 +170,7 @@ export const nats: Axis = {
     phases.push(yield* costOf("groups", agents), yield* drain(agents, first, directSeconds))
     agents[2]?.kill()
     yield* cluster.nodes[2]?.kill ?? Effect.void
-    yield* until(async () => ((await metricOf(first, "store_groups_at_risk")) > run.size ? undefined : "not noticed"))
+    yield* untilAbove(first, "store_groups_at_risk", run.size)
     return [...phases, yield* costOf("crash", agents.slice(0, 2))]
   })
 }

@@ -1,11 +1,12 @@
 /** Three NATS servers with many replicated streams, and an agent beside each. */
-import { fork } from "node:child_process"
-import { randomBytes } from "node:crypto"
 import { once } from "node:events"
 import { writeFileSync } from "node:fs"
 import { join } from "node:path"
 
-import { freePorts, httpAnswer, type NatsCluster, natsRequest, pollUntil } from "@coterie/tools-engines"
+import { askText, type NatsCluster, natsRequest, pollUntil } from "@coterie/tools-engines"
+import { node, scopedChild } from "@coterie/tools-trials/harness/children"
+import { clusterOf, onLoopback } from "@coterie/tools-trials/harness/clusterOf"
+import { retry } from "@coterie/tools-trials/harness/waiting"
 import { Effect } from "effect"
 
 import { median } from "../../harness/median.ts"
@@ -14,23 +15,16 @@ import type { Cost } from "../costMeter.ts"
 /** An agent keeps its readings for a second. After this pause, it must ask its peers and the engine again. */
 export const freshMillis = 1100
 
-/** Polls until the check returns undefined. */
-export const until = (check: () => Promise<string | undefined>, timeoutMillis = 120_000) =>
-  Effect.tryPromise(() => pollUntil(check, { timeoutMillis, intervalMillis: 1000 }))
-
 /** Creates streams of three replicas. They are in memory, so that the disk does not set the pace. */
 export const createStreams = ({ nodes }: NatsCluster, count: number) =>
   Effect.forEach(
     Array.from({ length: count }, (_, index) => `S${index}`),
-    (name) =>
-      until(async () => {
-        const body = { name, num_replicas: 3, storage: "memory" }
-        await natsRequest(nodes[0]?.url ?? "", `$JS.API.STREAM.CREATE.${name}`, {
-          body,
-          timeoutMillis: 10_000
-        })
-        return undefined
-      }),
+    (name) => {
+      const question = { body: { name, num_replicas: 3, storage: "memory" }, timeoutMillis: 10_000 }
+      return Effect.promise(() =>
+        retry(() => natsRequest(nodes[0]?.url ?? "", `$JS.API.STREAM.CREATE.${name}`, question), 120_000)
+      )
+    },
     { concurrency: 16, discard: true }
   )
 
@@ -60,25 +54,15 @@ export const stepDownSeconds = ({ nodes }: NatsCluster) =>
 /** Starts the agents, and waits until each one answers. They end with the scope. */
 export const startAgents = Effect.fnUntraced(function* (cluster: NatsCluster, locality: object) {
   const { directory, nodes, systemUser } = cluster
-  const ports = yield* Effect.promise(() => freePorts(2 * nodes.length))
-  const peers = nodes.map(({ id }, index) => ({ id, address: `http://127.0.0.1:${ports[index]}` }))
-  const keys = [randomBytes(32).toString("base64")]
-  const agents = yield* Effect.forEach(nodes, ({ id, url }, index) => {
-    const endpoint = `127.0.0.1:${ports[nodes.length + index]}`
-    const file = join(directory, `coterie-${id}.yaml`)
-    const config = {
-      cluster: "scale",
-      node: { id, stateFolder: join(directory, `state-${id}`) },
-      api: { ops: endpoint },
-      peer: { listen: `127.0.0.1:${ports[index]}` },
-      membership: { keys, peers },
-      backend: { kind: "nats", url, system: systemUser },
-      locality
-    }
+  const places = yield* onLoopback(nodes.map(({ id, url }) => ({ id, url })))
+  const configOf = clusterOf(places)
+  const agents = yield* Effect.forEach(places, (place) => {
+    const file = join(directory, `coterie-${place.id}.yaml`)
+    const config = configOf(place, { backend: { kind: "nats", url: place.url, system: systemUser }, locality })
     writeFileSync(file, JSON.stringify(config), { mode: 0o600 })
-    return startAgent(file, endpoint)
+    return startAgent(file, place.ops)
   })
-  for (const { get } of agents) yield* until(() => get("/v1/steering").then(() => undefined))
+  for (const { get } of agents) yield* Effect.promise(() => retry(() => get("/v1/steering"), 120_000))
   return agents
 })
 
@@ -86,19 +70,11 @@ export const startAgents = Effect.fnUntraced(function* (cluster: NatsCluster, lo
 export type Agent = Effect.Success<ReturnType<typeof startAgent>>
 
 const startAgent = Effect.fnUntraced(function* (file: string, endpoint: string) {
-  const child = yield* Effect.acquireRelease(
-    Effect.sync(() =>
-      fork(new URL("natsAgent.ts", import.meta.url), ["agent", "-c", file], {
-        stdio: ["ignore", "ignore", "ignore", "ipc"]
-      })
-    ),
-    (started) => Effect.sync(() => started.kill("SIGKILL"))
-  )
-  const ask = async (method: "DELETE" | "GET" | "POST", path: string) => {
-    const { body, status } = await httpAnswer(`http://${endpoint}${path}`, { method, timeoutMillis: 30_000 })
-    if (status >= 300) throw new Error(`${path} answered ${status} ${body}`)
-    return body
-  }
+  const child = yield* scopedChild([...node, join(import.meta.dirname, "natsAgent.ts"), "agent", "-c", file], {
+    stdio: ["ignore", "ignore", "ignore", "ipc"]
+  })
+  const ask = (method: "DELETE" | "GET" | "POST", path: string) =>
+    askText(`http://${endpoint}${path}`, { method, timeoutMillis: 30_000 })
   return {
     endpoint,
     get: (path: string) => ask("GET", path),
@@ -117,4 +93,13 @@ export const metricOf = async ({ get }: Agent, name: string): Promise<number> =>
   [...(await get("/metrics")).matchAll(new RegExp(`^coterie_${name}(?:\\{.*\\})? (\\S+)$`, "gm"))].reduce(
     (sum, [, value]) => sum + Number(value),
     0
+  )
+
+/** Waits until a metric exceeds the count. It asks only once a second, because each request adds to the agent's cost. */
+export const untilAbove = (agent: Agent, name: string, count: number): Effect.Effect<void> =>
+  Effect.promise(() =>
+    pollUntil(async () => ((await metricOf(agent, name)) > count ? undefined : `${name} is at most ${count}`), {
+      timeoutMillis: 120_000,
+      intervalMillis: 1000
+    })
   )

@@ -1,9 +1,8 @@
 /** Valkey and Redis Cluster. n1, n2 and n3 are primaries, and each has a replica in the next zone. */
 import { setTimeout as pause } from "node:timers/promises"
 
-import { demand } from "../../diagnosis/Engine.ts"
-import { retry } from "../../diagnosis/faults.ts"
-import { type Deployment, failureOf, type Group, leaderOf, membersOf } from "../Deployment.ts"
+import { demand, failureOf, retry } from "../../harness/waiting.ts"
+import { type Deployment, type Group, leaderOf, membersOf } from "../Deployment.ts"
 import type { Node } from "../Node.ts"
 import { password, type Site } from "../Site.ts"
 import {

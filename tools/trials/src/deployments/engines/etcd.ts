@@ -1,16 +1,14 @@
-/** etcd, through its JSON gateway. The writers' set is the keys that begin with a slash. */
+/** etcd, through its JSON gateway. */
 import { createServer, request } from "node:http"
 import { pipeline } from "node:stream"
 
-import { demand } from "../../diagnosis/Engine.ts"
-import { retry } from "../../diagnosis/faults.ts"
-import { keptConnections } from "../../harness/keptConnections.ts"
-import { type Deployment, type Group, leaderOf, membersOf } from "../Deployment.ts"
+import { type EtcdClient, etcdClient, keptConnections } from "@coterie/tools-engines"
+
+import { retry } from "../../harness/waiting.ts"
+import { type Deployment, leaderOf } from "../Deployment.ts"
 import type { Node } from "../Node.ts"
 import { password, type Site } from "../Site.ts"
-import { addMembers, askJson, raftDeployment, schemeAt } from "./raft.ts"
-
-type Call = <Reply>(via: Node, path: string, json?: object) => Promise<Reply>
+import { addMembers, askAt, raftDeployment, schemeAt } from "./raft.ts"
 
 const peerSchemeAt = (site: Site) => (site.has("kubeadm") ? "https" : "http")
 const peerUrl = (site: Site, node: Node) => `${peerSchemeAt(site)}://${node.address(1)}`
@@ -62,92 +60,65 @@ const start = (site: Site, node: Node, members: ReadonlyArray<Node>, state: "new
   node.start()
 }
 
-const anonymousAt =
-  (site: Site, headers: Readonly<Record<string, string>> = {}): Call =>
-  (via, path, json = {}) =>
-    askJson(site, `${listenerOf(site, via)}/v3/${path}`, {
-      method: "POST",
-      body: JSON.stringify(json),
-      headers
-    })
+const urlAt = (site: Site) => (node: Node) => `${schemeAt(site)}://${listenerOf(site, node)}`
 
 /** Gives root's client. A learner hands out no tokens, but accepts those of the voters. */
-const enableAuthentication = async (site: Site, voters: ReadonlyArray<Node>): Promise<Call> => {
-  const call = anonymousAt(site)
-  const first = voters[0] as Node
+const enableAuthentication = async (site: Site, voters: ReadonlyArray<Node>): Promise<EtcdClient> => {
+  const { call } = etcdClient(askAt(site))
+  const urlOf = urlAt(site)
+  const first = urlOf(voters[0] as Node)
   for (const name of ["root", "coterie"]) await call(first, "auth/user/add", { name, password })
   await call(first, "auth/role/add", { name: "root" })
   for (const user of site.has("administrator") ? ["root", "coterie"] : ["root"])
     await call(first, "auth/user/grant", { user, role: "root" })
   await call(first, "auth/enable")
-  const withToken = keptConnections(
-    (node: Node) =>
-      call<{ token: string }>(
-        voters.includes(node) ? node : (voters.find(({ pid }) => pid !== undefined) ?? node),
-        "auth/authenticate",
-        { name: "root", password }
-      ),
-    () => undefined
+  const authenticate = (origin: string) => {
+    const voter =
+      voters.find((node) => new URL(urlOf(node)).origin === origin) ?? voters.find(({ pid }) => pid !== undefined)
+    return call<{ token: string }>(voter === undefined ? origin : urlOf(voter), "auth/authenticate", {
+      name: "root",
+      password
+    })
+  }
+  const withToken = keptConnections(authenticate, () => undefined)
+  return etcdClient((url, body) =>
+    withToken(new URL(url).origin, ({ token }) => askAt(site, { headers: { authorization: token } })(url, body))
   )
-  return (via, path, json) =>
-    withToken(via, ({ token }) => anonymousAt(site, { authorization: token })(via, path, json))
-}
-
-/** Compacts up to the newest revision, as etcd's manual and `--auto-compaction-retention` do. */
-const compact = async (call: Call, group: Group): Promise<void> => {
-  const leader = await leaderOf(group)
-  const { header } = await call<{ header: { revision: string } }>(leader, "kv/put", { key: btoa("idle") })
-  await call(leader, "kv/compaction", { revision: header.revision, physical: true })
 }
 
 /** Starts the members. With a withheld permission, Coterie's user lacks the role `root`. */
 export const etcd = async (site: Site): Promise<Deployment> => {
   const { nodes, voters } = addMembers(site)
-  const addMember = (json: object) => anonymousAt(site)(voters[0] as Node, "cluster/member/add", json)
+  const urlOf = urlAt(site)
+  const anonymous = etcdClient(askAt(site))
   for (const node of voters) start(site, node, voters, "new")
-  for (const node of voters) await retry(() => anonymousAt(site)(node, "kv/range", { key: btoa("/") }))
+  for (const node of voters) await retry(() => anonymous.read(urlOf(node)))
   for (const learner of nodes.slice(voters.length)) {
-    await retry(() => addMember({ peerURLs: [peerUrl(site, learner)], isLearner: true }))
+    const member = { peerURLs: [peerUrl(site, learner)], isLearner: true }
+    await retry(() => anonymous.call(urlOf(voters[0] as Node), "cluster/member/add", member))
     start(site, learner, nodes, "existing")
   }
   const hasUsers = site.has("administrator", "permission-withheld")
-  const call = hasUsers ? await enableAuthentication(site, voters) : anonymousAt(site)
-
-  const group: Group = {
-    name: "default",
-    members: nodes,
-    leads: async (node) => {
-      const { header, leader } = await call<{ header: { member_id: string }; leader?: string }>(
-        node,
-        "maintenance/status"
-      )
-      return leader === header.member_id
-    },
-    write: (via, value) => call(via, "kv/put", { key: btoa(`/${value}`) }),
-    read: async (via) => {
-      const range = { key: btoa("/"), range_end: btoa("0"), serializable: true }
-      const { kvs = [] } = await call<{ kvs?: ReadonlyArray<{ key: string }> }>(via, "kv/range", range)
-      return kvs.map(({ key }) => atob(key).slice(1))
-    }
+  const client = hasUsers ? await enableAuthentication(site, voters) : anonymous
+  const { call, put } = client
+  const deployment = raftDeployment(site, nodes, client, urlOf)
+  const leaderUrl = () => leaderOf(deployment.groups[0]).then(urlOf)
+  /** Compacts up to the newest revision, as etcd's manual and `--auto-compaction-retention` do. */
+  const compact = async () => {
+    const url = await leaderUrl()
+    await call(url, "kv/compaction", { revision: await put(url, "idle"), physical: true })
   }
-  const listed = async () =>
-    (await call<{ members: ReadonlyArray<{ ID: string }> }>(await leaderOf(group), "cluster/member/list")).members.map(
-      ({ ID }) => ID
-    )
   return {
-    ...raftDeployment(site, nodes),
+    ...deployment,
     kind: "etcd",
     login: hasUsers ? { username: "coterie", password_file: site.write("password", password) } : {},
-    groups: [group],
     harmful: ({ command }) => [...command, "--quota-backend-bytes=4096"],
     afterHarm: async () => {
-      const leader = await leaderOf(group)
-      const { alarms = [] } = await call<{ alarms?: ReadonlyArray<object> }>(leader, "maintenance/alarm")
-      for (const alarm of alarms) await call(leader, "maintenance/alarm", { ...alarm, action: "DEACTIVATE" })
-      await call(leader, "kv/put", { key: btoa("room") })
+      const url = await leaderUrl()
+      const { alarms = [] } = await call<{ alarms?: ReadonlyArray<object> }>(url, "maintenance/alarm")
+      for (const alarm of alarms) await call(url, "maintenance/alarm", { ...alarm, action: "DEACTIVATE" })
+      await put(url, "room")
     },
-    beIdle: site.has("compacted") ? () => retry(() => compact(call, group)) : undefined,
-    whole: async () => demand((await listed()).length === membersOf(group).length, "the members have changed"),
-    listed
+    beIdle: site.has("compacted") ? () => retry(compact) : undefined
   }
 }

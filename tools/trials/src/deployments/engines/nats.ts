@@ -2,19 +2,17 @@
  * NATS JetStream. ORDERS is on n1, n2 and n3; streams with one replica are on the last server of that cluster. The
  * writers' set is a stream's subjects.
  */
-import { httpAnswer } from "@coterie/tools-engines"
-import { connect, type TlsOptions } from "@nats-io/transport-node"
+import { askWith, type NatsRequest, natsThrough } from "@coterie/tools-engines"
+import type { TlsOptions } from "@nats-io/transport-node"
 
-import { demand } from "../../diagnosis/Engine.ts"
-import { retry } from "../../diagnosis/faults.ts"
-import { keptConnections } from "../../harness/keptConnections.ts"
+import { demand, retry } from "../../harness/waiting.ts"
 import { type Deployment, type Group, requestMillis } from "../Deployment.ts"
 import type { Node } from "../Node.ts"
 import type { Site } from "../Site.ts"
 import { type Account, type Accounts, accountsAt } from "./natsAccounts.ts"
 import { configurer, hasAgents, ports, topologyAt, withOtherDomain } from "./natsServers.ts"
 
-type Request = <Reply>(via: Node, subject: string, body?: object) => Promise<Reply>
+type Request = NatsRequest<Node>
 
 interface Cluster {
   readonly leader?: string
@@ -32,42 +30,26 @@ interface Jsz {
   readonly account_details?: ReadonlyArray<{ readonly stream_detail?: ReadonlyArray<Stream> }>
 }
 
-const clientOf = ({ tls }: Site, accounts: Accounts, account: Account): Request => {
-  const withConnection = keptConnections(
-    (node: Node) =>
-      connect({
-        servers: node.listener(),
-        reconnect: false,
-        timeout: requestMillis,
-        ...accounts.judge(account),
-        // Without `host`, which its types lack, the client checks the certificate against "localhost".
-        ...(tls && {
-          tls: {
-            caFile: tls.judge.authority,
-            certFile: tls.judge.certificate,
-            keyFile: tls.judge.key,
-            host: node.host.name
-          } as TlsOptions
-        })
-      }),
-    (connection) => void connection.close()
+const clientOf = ({ tls }: Site, accounts: Accounts, account: Account): Request =>
+  natsThrough(
+    (node: Node) => ({
+      servers: node.listener(),
+      ...accounts.judge(account),
+      // Without `host`, which its types lack, the client checks the certificate against "localhost".
+      ...(tls && {
+        tls: {
+          caFile: tls.judge.authority,
+          certFile: tls.judge.certificate,
+          keyFile: tls.judge.key,
+          host: node.host.name
+        } as TlsOptions
+      })
+    }),
+    requestMillis
   )
-  return async <Reply>(via: Node, subject: string, body?: object) => {
-    const text = body === undefined ? "" : JSON.stringify(body)
-    const response = await withConnection(via, (open) => open.request(subject, text, { timeout: requestMillis }))
-    const { error } = response.json<{ readonly error?: { readonly description: string } }>()
-    demand(error === undefined, `${subject}: ${error?.description}`)
-    return response.json<Reply>()
-  }
-}
 
-const monitor = async <Reply>(node: Node, path: string): Promise<Reply> => {
-  const { body, status } = await httpAnswer(`http://${node.listener(ports.monitor)}${path}`, {
-    timeoutMillis: requestMillis
-  })
-  demand(status === 200, `${path} of ${node.name} answered ${status} ${body}`)
-  return JSON.parse(body) as Reply
-}
+const monitor = <Reply>(node: Node, path: string): Promise<Reply> =>
+  askWith({ timeoutMillis: requestMillis })(`http://${node.listener(ports.monitor)}${path}`)
 
 const streamsAt = async (node: Node): Promise<ReadonlyArray<Stream>> =>
   ((await monitor<Jsz>(node, "/jsz?streams=true")).account_details ?? []).flatMap(
@@ -211,8 +193,8 @@ export const nats = async (site: Site): Promise<Deployment> => {
     withAgent: hasAgents(site) ? nodes : [],
     groups: [groupOf(request, "ORDERS", east), ...(site.has("single-replica") ? [single] : [])],
     nameOf: ({ name }) => name,
-    // It may need several elections of 4 to 9 s each.
     harmful: (node) => withOtherDomain(site, node),
+    // It may need several elections of 4 to 9 s each.
     failoverMillis: 30_000,
     whole: () =>
       Promise.all(

@@ -3,11 +3,9 @@ import { execFileSync } from "node:child_process"
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
 
-import { Redis } from "ioredis"
+import { redisThrough } from "@coterie/tools-engines"
 
-import { demand } from "../../diagnosis/Engine.ts"
-import { retry } from "../../diagnosis/faults.ts"
-import { keptConnections } from "../../harness/keptConnections.ts"
+import { demand, retry } from "../../harness/waiting.ts"
 import type { Setting } from "../core/settings.ts"
 import { type Login, requestMillis } from "../Deployment.ts"
 import type { Node } from "../Node.ts"
@@ -62,27 +60,10 @@ export const clientAt = (site: Site, passwordOf: (node: Node) => string | undefi
     cert: readFileSync(files.certificate),
     key: readFileSync(files.key)
   }
-  const withConnection = keptConnections(
-    async (node: Node) => {
-      const client = new Redis({
-        host: node.host.ip,
-        port: node.port,
-        lazyConnect: true,
-        retryStrategy: null,
-        enableReadyCheck: false,
-        commandTimeout: requestMillis,
-        password: passwordOf(node),
-        tls
-      })
-      await client.on("error", () => undefined).connect()
-      return client
-    },
-    (client) => client.disconnect()
+  return redisThrough(
+    (node: Node) => ({ host: node.host.ip, port: node.port, password: passwordOf(node), tls }),
+    requestMillis
   )
-  return async (node, command) => {
-    const [name = "", ...words] = command.split(" ")
-    return String(await withConnection(node, (client) => client.call(name, ...words)))
-  }
 }
 
 /** The lines that servers and Sentinels share. With `announce-ip`, connections come from another address, as behind NAT. */

@@ -1,14 +1,15 @@
 /** The data that Valkey and Redis hold beside the writers' sets. */
 import { setTimeout as pause } from "node:timers/promises"
 
-import { demand } from "../../diagnosis/Engine.ts"
-import { retry } from "../../diagnosis/faults.ts"
+import type { RedisSend } from "@coterie/tools-engines"
+
+import { demand, retry } from "../../harness/waiting.ts"
 import { type Group, leaderOf } from "../Deployment.ts"
 import type { Node } from "../Node.ts"
 import type { Site } from "../Site.ts"
 
 /** Sends a command, whose words are separated by spaces, as the default user. */
-export type Send = (node: Node, command: string) => Promise<string>
+export type Send = RedisSend<Node>
 
 /** A primary and its replicas. All their keys have the hash tag `key`, which is also the name of the writers' set. */
 export type Shard = Group & { readonly key: string }

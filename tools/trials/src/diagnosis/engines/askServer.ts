@@ -1,20 +1,29 @@
 /** HTTP requests to a server of rqlite or etcd. */
-import { httpAnswer } from "@coterie/tools-engines"
+import { askText, askWith, type HttpQuestion, rqliteClient } from "@coterie/tools-engines"
 
-import { demand, requestMillis } from "../Engine.ts"
+import { requestMillis } from "../Engine.ts"
 import { password, type Server } from "../Server.ts"
 
 /** The scheme of the server's port for clients. */
 export const schemeOf = ({ tls }: Server): string => (tls === undefined ? "http" : "https")
 
-/** Posts the JSON if it is given. Rejects unless the answer is a 200. Only rqlite has a login. */
-export const askServer = async (server: Server, path: string, json?: unknown): Promise<string> => {
-  const { body, status } = await httpAnswer(`${schemeOf(server)}://${server.address}${path}`, {
-    timeoutMillis: path.startsWith("/nodes") ? 3 * requestMillis : requestMillis,
-    ...(!path.startsWith("/v3/") && { user: { username: "coterie", password } }),
-    ...(server.tls !== undefined && { tls: server.tls }),
-    ...(json !== undefined && { method: "POST", body: JSON.stringify(json) })
-  })
-  demand(status === 200, `${path} answered ${status} ${body.slice(0, 200)}`)
-  return body
-}
+export const urlOf = (server: Server): string => `${schemeOf(server)}://${server.address}`
+
+/** How to ask the server. Only rqlite has a login. */
+export const questionTo = (
+  { tls }: Server,
+  hasLogin: boolean,
+  timeoutMillis: number = requestMillis
+): HttpQuestion => ({
+  timeoutMillis,
+  ...(hasLogin && { user: { username: "coterie", password } }),
+  ...(tls !== undefined && { tls })
+})
+
+/** Returns the text at this path. Rejects unless the response is a success. */
+export const askServer = (server: Server, path: string, timeoutMillis?: number): Promise<string> =>
+  askText(urlOf(server) + path, questionTo(server, true, timeoutMillis))
+
+/** Runs a statement on rqlite. */
+export const sql = (server: Server, route: string, ...statement: [string, ...ReadonlyArray<string>]) =>
+  rqliteClient(askWith(questionTo(server, true))).sql(urlOf(server), route, statement)

@@ -1,9 +1,10 @@
+import { linesOf, runCommand } from "../../harness/runCommand.ts"
+import { demand, retry } from "../../harness/waiting.ts"
 /** etcd, beside `etcdctl endpoint health`, `endpoint status` and `alarm list`. */
-import { demand, type Engine, type Fault } from "../Engine.ts"
-import { commonFaults, diskFull, largeValue, raftLayouts, retry, unknownName } from "../faults.ts"
-import { linesOf, runCommand } from "../runCommand.ts"
+import type { Engine, Fault } from "../Engine.ts"
+import { commonFaults, diskFull, largeValue, raftLayouts, unknownName } from "../faults.ts"
 import type { Server } from "../Server.ts"
-import { askServer, schemeOf } from "./askServer.ts"
+import { askServer, schemeOf, urlOf } from "./askServer.ts"
 import { call, peerUrl, put, statusOf } from "./etcdCalls.ts"
 import { etcdScenes } from "./etcdScenes.ts"
 
@@ -25,7 +26,7 @@ const ownFaults: ReadonlyArray<Fault> = [
         }
       })
       const repair = async () => {
-        const { revision } = (await statusOf(leader)).header
+        const { revision } = (await call<{ header: { revision: string } }>(leader, "maintenance/status")).header
         // It fails if a remedy has compacted up to this revision.
         await call(leader, "kv/compaction", { revision, physical: true }).catch(() => undefined)
         for (const server of servers) await call(server, "maintenance/defragment")
@@ -38,7 +39,7 @@ const ownFaults: ReadonlyArray<Fault> = [
     name: "corruption alarm",
     inject: async ({ follower, leader }) => {
       // The leader's periodic comparison of hashes sends the same request.
-      const memberID = (await statusOf(follower)).header.member_id
+      const memberID = (await statusOf(follower)).id
       await call(leader, "maintenance/alarm", { action: "ACTIVATE", alarm: "CORRUPT", memberID })
       return { members: [follower.name], words: "corrupt", repair: () => retry(() => disarm(leader)) }
     }
@@ -91,14 +92,14 @@ export const etcd: Engine = {
   ],
   prepare: async (servers) => {
     for (const server of servers) {
-      const id = (await statusOf(server)).header.member_id
+      const id = (await statusOf(server)).id
       server.aliases.push(id, BigInt(id).toString(16))
     }
     await put(servers[0], "data/first", "kept")
   },
   settle: (servers) => Promise.all(servers.map((server) => askServer(server, "/health"))),
   roles: async (servers) => {
-    const { leader: id } = await statusOf(servers[0])
+    const { leader: id = "" } = await statusOf(servers[0])
     const leader = servers.find(({ aliases }) => aliases.includes(id)) ?? servers[0]
     return { leader, followers: servers.filter((server) => server !== leader).toReversed() }
   },
@@ -112,7 +113,7 @@ export const etcd: Engine = {
   complaints: async (servers, entry) => {
     const tls = entry.tls === undefined ? [] : [`--cacert=${entry.tls.certificate}`]
     const etcdctl = async (to: ReadonlyArray<Server>, ...words: ReadonlyArray<string>) => {
-      const endpoints = to.map((server) => `${schemeOf(server)}://${server.address}`).join()
+      const endpoints = to.map(urlOf).join()
       return linesOf(
         await runCommand(["etcdctl", `--endpoints=${endpoints}`, "--command-timeout=3s", ...tls, ...words])
       )

@@ -4,8 +4,9 @@ import { connect } from "node:net"
 import { join } from "node:path"
 import { setTimeout as pause } from "node:timers/promises"
 
-import { demand, type Scene, type Servers, type Target } from "../Engine.ts"
-import { largeValue, retry } from "../faults.ts"
+import { demand, retry } from "../../harness/waiting.ts"
+import type { Scene, Servers, Target } from "../Engine.ts"
+import { largeValue } from "../faults.ts"
 import { password, type Server } from "../Server.ts"
 import { askServer } from "./askServer.ts"
 import { call, peerUrl, put, statusOf } from "./etcdCalls.ts"
@@ -15,7 +16,7 @@ const allWrite = (servers: ReadonlyArray<Server>) =>
   retry(() => Promise.all(servers.map((server) => put(server, "k", "v"))))
 
 const makeLearner = async ({ follower, leader }: Target, folder: string) => {
-  const ID = (await statusOf(follower)).header.member_id
+  const ID = (await statusOf(follower)).id
   await retry(() => call(leader, "cluster/member/remove", { ID }))
   await retry(() => call(leader, "cluster/member/add", { peerURLs: [peerUrl(follower)], isLearner: true }))
   await follower.start({ data: join(folder, "learner"), flags: ["--initial-cluster-state=existing"] })

@@ -1,9 +1,10 @@
 /** NATS JetStream, beside each server's `/healthz`, and `nats server check` where that program is installed. */
 import { httpAnswer, locateCommand } from "@coterie/tools-engines"
 
-import { type Access, demand, type Engine, type Fault, type Servers } from "../Engine.ts"
-import { commonFaults, diskFull, killed, largeValue, raftLayouts, restarted, retry, wrongPassword } from "../faults.ts"
-import { linesOf, runCommand } from "../runCommand.ts"
+import { linesOf, runCommand } from "../../harness/runCommand.ts"
+import { demand, retry } from "../../harness/waiting.ts"
+import type { Access, Engine, Fault, Servers } from "../Engine.ts"
+import { commonFaults, diskFull, killed, largeValue, raftLayouts, restarted, wrongPassword } from "../faults.ts"
 import { password, type Server } from "../Server.ts"
 import { monitorOf, serverArguments } from "./nats/configuration.ts"
 import { configure, request, stream } from "./nats/requests.ts"

@@ -1,22 +1,19 @@
 /** rqlite, beside its `/readyz` and `/nodes`. */
 import { writeFileSync } from "node:fs"
 
-import { demand, type Engine } from "../Engine.ts"
+import { demand } from "../../harness/waiting.ts"
+import { type Engine, requestMillis } from "../Engine.ts"
 import { commonFaults, diskFull, largeValue, raftLayouts, unknownName, wrongPassword } from "../faults.ts"
 import type { Server } from "../Server.ts"
-import { askServer } from "./askServer.ts"
+import { askServer, sql } from "./askServer.ts"
 import { rqliteScenes } from "./rqliteScenes.ts"
 
-const execute = async (via: Server, statement: ReadonlyArray<string>) => {
-  const answer = await askServer(via, "/db/execute", [statement])
-  demand(!answer.includes('"error"'), answer)
-}
-const insertLarge = (via: Server) => execute(via, ["INSERT INTO large VALUES (?)", largeValue])
+const insertLarge = (via: Server) => sql(via, "execute", "INSERT INTO large VALUES (?)", largeValue)
 const raftAddress = ({ host, peerPort }: Server) => `${host}:${peerPort}`
 
 const nodesOf = async (via: Server) =>
   Object.entries(
-    JSON.parse(await askServer(via, "/nodes?nonvoters&timeout=2s")) as Record<
+    JSON.parse(await askServer(via, "/nodes?nonvoters&timeout=2s", 3 * requestMillis)) as Record<
       string,
       { readonly leader: boolean; readonly reachable: boolean; readonly error?: string }
     >
@@ -57,8 +54,8 @@ export const rqlite: Engine = {
     ]
   },
   prepare: async ([first]) => {
-    await execute(first, ["CREATE TABLE IF NOT EXISTS large (value)"])
-    await execute(first, ["CREATE TABLE IF NOT EXISTS data (id INTEGER PRIMARY KEY, value)"])
+    await sql(first, "execute", "CREATE TABLE IF NOT EXISTS large (value)")
+    await sql(first, "execute", "CREATE TABLE IF NOT EXISTS data (id INTEGER PRIMARY KEY, value)")
   },
   settle: (servers) => Promise.all(servers.map((server) => askServer(server, "/readyz?sync&timeout=1s"))),
   roles: async (servers) => {
@@ -68,9 +65,9 @@ export const rqlite: Engine = {
   },
   data: [
     async (via, value) => {
-      await execute(via, ["REPLACE INTO data VALUES (1, ?)", value])
-      const rows = await askServer(via, "/db/query?level=strong", ["SELECT value FROM data"])
-      demand(rows.includes(value), rows)
+      await sql(via, "execute", "REPLACE INTO data VALUES (1, ?)", value)
+      const rows = await sql(via, "query?level=strong", "SELECT value FROM data")
+      demand(rows.includes(value), `the table has ${rows.join()}`)
     }
   ],
   complaints: async (servers, entry) => {

@@ -2,10 +2,10 @@
 import { writeFileSync } from "node:fs"
 import { join } from "node:path"
 
+import { retry } from "../../harness/waiting.ts"
 import type { Scene, Servers, Target } from "../Engine.ts"
-import { retry } from "../faults.ts"
 import { password, type Server } from "../Server.ts"
-import { askServer } from "./askServer.ts"
+import { askServer, sql } from "./askServer.ts"
 import { issuePeerCertificates, startAnew, threeHosts } from "./raftScenes.ts"
 
 const allReady = async (servers: ReadonlyArray<Server>) => {
@@ -74,7 +74,7 @@ const scenes: ReadonlyArray<Scene> = [
   },
   {
     name: "open transaction",
-    arrange: ({ leader }) => askServer(leader, "/db/execute", ["BEGIN"]).then(() => ({}))
+    arrange: ({ leader }) => sql(leader, "execute", "BEGIN").then(() => ({}))
   }
 ]
 

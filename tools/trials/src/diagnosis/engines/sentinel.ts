@@ -5,8 +5,9 @@
 import { chmodSync, chownSync, existsSync, readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 
-import { demand, type Engine, type Fault, type Scene, type Servers } from "../Engine.ts"
-import { killed, retry } from "../faults.ts"
+import { demand, retry } from "../../harness/waiting.ts"
+import type { Engine, Fault, Scene, Servers } from "../Engine.ts"
+import { killed } from "../faults.ts"
 import type { Server } from "../Server.ts"
 import { tlsLines, valkeyCluster } from "./valkey.ts"
 import { send, setConfig } from "./valkeyCommands.ts"

@@ -3,9 +3,10 @@ import { writeFileSync } from "node:fs"
 
 import { pollUntil, type TlsFiles } from "@coterie/tools-engines"
 
-import { demand, type Engine, type Fault, type Servers } from "../Engine.ts"
-import { commonFaults, diskFull, killed, largeValue, retry, wrongPassword } from "../faults.ts"
-import { linesOf, runCommand } from "../runCommand.ts"
+import { linesOf, runCommand } from "../../harness/runCommand.ts"
+import { demand, retry } from "../../harness/waiting.ts"
+import type { Engine, Fault, Servers } from "../Engine.ts"
+import { commonFaults, diskFull, killed, largeValue, wrongPassword } from "../faults.ts"
 import { password, type Server } from "../Server.ts"
 import { send, setConfig } from "./valkeyCommands.ts"
 import { valkeyScenes } from "./valkeyScenes.ts"

@@ -3,10 +3,10 @@ import { copyFileSync, existsSync, rmSync } from "node:fs"
 import { join } from "node:path"
 import { setTimeout as pause } from "node:timers/promises"
 
+import { demand, retry } from "../../harness/waiting.ts"
 import { Client } from "../Client.ts"
 import { names } from "../core/brokenDemands.ts"
-import { demand, type Scene } from "../Engine.ts"
-import { retry } from "../faults.ts"
+import type { Scene } from "../Engine.ts"
 import type { RunParts } from "../runSeed.ts"
 import type { Server } from "../Server.ts"
 

@@ -1,12 +1,11 @@
 /** Starts and steers the processes that contend. */
-import { spawn } from "node:child_process"
 import { join } from "node:path"
 
 import type { WanNode } from "@coterie/tools-wan"
 import { Effect } from "effect"
 
-import { boundToUs } from "../../harness/boundToUs.ts"
-import { waitFor } from "../../shards/startCluster.ts"
+import { node, scopedChild } from "../../harness/children.ts"
+import { waitFor } from "../../harness/waiting.ts"
 import { type Reign, systems } from "./core/judge.ts"
 
 /** The lease of all systems. */
@@ -18,20 +17,8 @@ export const startContender = Effect.fnUntraced(function* (
   url: string,
   reigns: ReadonlyArray<Array<Reign>>
 ) {
-  const [program, ...prefix] = execPrefix
-  const words = [
-    ...prefix,
-    ...boundToUs,
-    process.execPath,
-    "--conditions=@coterie/source",
-    join(import.meta.dirname, "contender.ts"),
-    url,
-    `${leaseMillis}`
-  ]
-  const child = yield* Effect.acquireRelease(
-    Effect.sync(() => spawn(program, words, { stdio: ["ignore", "ignore", "inherit", "ipc"] })),
-    (started) => Effect.sync(() => started.kill("SIGKILL"))
-  )
+  const command = [...execPrefix, ...node, join(import.meta.dirname, "contender.ts"), url, `${leaseMillis}`]
+  const child = yield* scopedChild(command, { stdio: ["ignore", "ignore", "inherit", "ipc"] })
   let current: ReadonlyArray<Reign | undefined> | undefined
   child.on("message", ({ atMillis, tokens }: { atMillis: number; tokens: ReadonlyArray<number> }) => {
     current = tokens.map((token, system) => {

@@ -5,9 +5,9 @@
 import { startWan } from "@coterie/tools-wan"
 import { Effect } from "effect"
 
+import { now } from "../../harness/now.ts"
 import { type RedisSetupName, startRedis } from "../../harness/redisSetups.ts"
 import { markdownTable } from "../../harness/table.ts"
-import { now } from "../../shards/protocol.ts"
 import { leaseMillis, startContender, untilLed } from "./contenders.ts"
 import { judge, type Reign, systems, type Verdict } from "./core/judge.ts"
 import { type Fault, faultsOf, prepare } from "./faults.ts"

@@ -7,9 +7,10 @@ import { Agent } from "node:https"
 import { join } from "node:path"
 import { connect, createSecureContext, type PeerCertificate, type SecureContext } from "node:tls"
 
-import { keptConnections } from "../../harness/keptConnections.ts"
+import { type Ask, keptConnections, rqliteClient } from "@coterie/tools-engines"
+
 import { agentVoters, type EngineName, replaceAfterMs } from "../core/planSeed.ts"
-import { type Ask, askThrough, enginesThrough, runSql } from "../engines.ts"
+import { askThrough, enginesThrough } from "../engines.ts"
 import { isUnattended, type Plan } from "./core/planSteps.ts"
 import { addressOf, type Machine } from "./Machine.ts"
 import { createSchema, tenantEnginesThrough } from "./schemas.ts"
@@ -212,9 +213,9 @@ export class Site {
     const bytes = randomBytes(1_000_000)
     return this.#engine === "etcd"
       ? this.askEngine(`${url}/v3/kv/put`, { key: btoa(`large/${serial}`), value: bytes.toString("base64") })
-      : runSql(
-          this.askEngine,
-          `${url}/db/execute`,
+      : rqliteClient(this.askEngine).sql(
+          url,
+          "execute",
           "CREATE TABLE IF NOT EXISTS large (serial PRIMARY KEY, value)",
           `REPLACE INTO large VALUES (${serial}, x'${bytes.toString("hex")}')`
         )

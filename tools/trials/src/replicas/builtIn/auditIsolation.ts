@@ -2,7 +2,8 @@
 import fs from "node:fs"
 import { join } from "node:path"
 
-import { runSql } from "../engines.ts"
+import { rqliteClient } from "@coterie/tools-engines"
+
 import type { Plan } from "./core/planSteps.ts"
 import type { Fleet } from "./Fleet.ts"
 import type { Running } from "./Machine.ts"
@@ -30,7 +31,7 @@ const checkFile = async (fleet: Fleet, { group, name, url }: Running, other: Run
   if (file === undefined) return [`${other.name} of ${other.group} has no database file`]
   const path = join(fs.readlinkSync(`/proc/${other.pid}/cwd`), file)
   const request = () =>
-    runSql(fleet.site.askEngine, `${url}/db/query?level=none`, `ATTACH '${path}' AS other`, "DETACH other")
+    rqliteClient(fleet.site.askEngine).sql(url, "query?level=none", `ATTACH '${path}' AS other`, "DETACH other")
   return (await succeeds(fleet, /unable to open database/, request)) ? [`${name} of ${group} attaches ${path}`] : []
 }
 

@@ -4,7 +4,8 @@ import { writeFile } from "node:fs/promises"
 import { availableParallelism } from "node:os"
 import { setTimeout as pause } from "node:timers/promises"
 
-import type { Ask } from "../engines.ts"
+import type { Ask } from "@coterie/tools-engines"
+
 import type { Plan } from "./core/planSteps.ts"
 import { type Fleet, itemOf } from "./Fleet.ts"
 import { witness } from "./witness.ts"
@@ -95,18 +96,13 @@ export const makeNoise = (fleet: Fleet, { engine, noiseMinutes = 10 }: Plan): Pr
     return { story }
   })
 
-const termAt = async ({ site }: Fleet, engine: Plan["engine"], url: string): Promise<number> =>
-  engine === "etcd"
-    ? Number((await site.askEngine<{ raftTerm: string }>(`${url}/v3/maintenance/status`, {})).raftTerm)
-    : (await site.askEngine<{ store: { raft: { term: number } } }>(`${url}/status`)).store.raft.term
-
 /** The device of a leader takes writes only once a second. No agent may take that for a hang. */
-export const slowDown = (fleet: Fleet, { engine, noiseMinutes = 10 }: Plan): Promise<void> =>
+export const slowDown = (fleet: Fleet, { noiseMinutes = 10 }: Plan): Promise<void> =>
   witness(fleet, { story: "a slow disk" }, async () => {
     const group = itemOf([...fleet.groups.keys()], 0)
     const { name, url } = itemOf(await fleet.replicasOf(group, itemOf(fleet.machines, 0)), 0)
     const machine = fleet.machineOf(name)
-    const termBefore = await termAt(fleet, engine, url)
+    const termBefore = (await fleet.engine.status(url)).term
     const endMs = fleet.timeline.now() + noiseMinutes * 60_000
     const syncs: Array<number> = []
     const measure = async () => {
@@ -123,7 +119,7 @@ export const slowDown = (fleet: Fleet, { engine, noiseMinutes = 10 }: Plan): Pro
       await pause(20)
     }
     await measuring
-    const elections = (await termAt(fleet, engine, url)) - termBefore
+    const elections = (await fleet.engine.status(url)).term - termBefore
     const sorted = syncs.toSorted((one, other) => one - other)
     const [median, longest] = [itemOf(sorted, sorted.length >> 1), Math.max(...sorted)].map(Math.round)
     const story = `${noiseMinutes} min of a slow disk (a sync took ${median} ms, and ${longest} ms at most) with ${elections} elections`

@@ -1,7 +1,7 @@
 /** What the trial prints for the built-in host. */
 import type { SeedResult } from "../../harness/runPlans.ts"
-import { markdownTable } from "../../harness/table.ts"
-import { describeVerdict, seconds, seedCells } from "../report.ts"
+import { markdownTable, seconds } from "../../harness/table.ts"
+import { describeVerdict, seedCells } from "../report.ts"
 import type { Healing, History, Noise } from "./core/judge.ts"
 import type { Plan, Step } from "./core/planSteps.ts"
 

@@ -6,8 +6,10 @@
 import { randomBytes } from "node:crypto"
 import { setTimeout as pause } from "node:timers/promises"
 
+import { type Ask, etcdClient, rqliteClient } from "@coterie/tools-engines"
+
 import type { EngineName } from "../core/planSeed.ts"
-import { type Ask, type Engine, enginesThrough, runSql } from "../engines.ts"
+import { type Engine, enginesThrough } from "../engines.ts"
 
 const schema = [
   "CREATE TABLE w (value, padding)",
@@ -48,14 +50,13 @@ const unless = (expected: RegExp) => (cause: unknown) => {
 /** It may be repeated. Any three variants in a row have invalid JSON, a value of the wrong type, and neither. */
 export const createSchema = async (ask: Ask, url: string, variant: number): Promise<void> => {
   // Without these parameters, rqlite would replace the functions in the defaults with constants.
-  const at = `${url}/db/execute?transaction&norwrandom&norwtime`
-  await runSql(ask, at, ...schema).catch(unless(/already exists/))
+  const run = (...statements: ReadonlyArray<string>) =>
+    rqliteClient(ask).sql(url, "execute?transaction&norwrandom&norwtime", ...statements)
+  await run(...schema).catch(unless(/already exists/))
   // A newer SQLite refuses the wrong type.
   const row = oddRows[variant % (oddRows.length + 1)]
-  if (row !== undefined) await runSql(ask, at, row).catch(unless(/cannot store|malformed JSON/))
-  await runSql(ask, at, "ALTER TABLE profiles ADD COLUMN name AS (json_extract(body, '$.name'))").catch(
-    unless(/duplicate column/)
-  )
+  if (row !== undefined) await run(row).catch(unless(/cannot store|malformed JSON/))
+  await run("ALTER TABLE profiles ADD COLUMN name AS (json_extract(body, '$.name'))").catch(unless(/duplicate column/))
 }
 
 const serialOf = (value: string): number => Number(value.split("/")[1])
@@ -65,13 +66,13 @@ const bodyOf = (value: string): string => randomBytes(serialOf(value) % 25 === 0
 
 /** Only the leader knows the id that the client reads back, so the constraint refuses the update only there. */
 const renameInVain = async (ask: Ask, url: string, name: string): Promise<void> => {
-  const [id] = (await runSql(ask, `${url}/db/query`, `SELECT id FROM users WHERE name = '${name}'`)).flat()
+  const [id] = await rqliteClient(ask).sql(url, "query", `SELECT id FROM users WHERE name = '${name}'`)
   await ask(`${url}/db/execute`, [`UPDATE users SET name = 'first' WHERE id = '${id}'`])
 }
 
 const etcd = (ask: Ask): Engine => ({
   ...enginesThrough.etcd(ask),
-  write: (url, value) => ask(`${url}/v3/kv/put`, { key: btoa(`w/${value}`), value: btoa(bodyOf(value)) })
+  write: (url, value) => etcdClient(ask).put(url, `w/${value}`, bodyOf(value))
 })
 
 const rqlite = (ask: Ask): Engine => ({
@@ -79,9 +80,9 @@ const rqlite = (ask: Ask): Engine => ({
   write: async (url, value, { isTransaction = false, route = "execute" } = {}) => {
     const id = serialOf(value)
     const body = bodyOf(value)
-    await runSql(
-      ask,
-      `${url}/db/${route}${isTransaction ? "?transaction" : ""}`,
+    await rqliteClient(ask).sql(
+      url,
+      `${route}${isTransaction ? "?transaction" : ""}`,
       `INSERT INTO w (value) VALUES ('${value}')`,
       `INSERT INTO documents VALUES (${id}, '${value}', '${body}', ${body.length})`,
       `INSERT INTO notes VALUES ('${value}', 'note ${id}')`,
@@ -92,10 +93,10 @@ const rqlite = (ask: Ask): Engine => ({
     )
     // Until the second request, the index does not match its table.
     await pause(50)
-    await runSql(ask, `${url}/db/execute`, `INSERT INTO titles (docid, value) VALUES (${id}, '${value}')`)
+    await rqliteClient(ask).sql(url, "execute", `INSERT INTO titles (docid, value) VALUES (${id}, '${value}')`)
     if (id % 25 === 1) void renameInVain(ask, url, value).catch(() => undefined)
   },
-  read: async (url) => (await runSql(ask, `${url}/db/query?level=none`, heldValues)).flat()
+  read: async (url) => await rqliteClient(ask).sql(url, "query?level=none", heldValues)
 })
 
 /** By name, for a client that sends its requests in this way. On rqlite, call `createSchema` first. */

@@ -4,12 +4,12 @@
  */
 import { join } from "node:path"
 
-import { freePorts, pollUntil } from "@coterie/tools-engines"
+import { pollUntil } from "@coterie/tools-engines"
 import { Effect, Schema, type Scope } from "effect"
 
-import { clusterOf } from "../../harness/clusterOf.ts"
+import { type Agent, startAgents } from "../../harness/Agent.ts"
+import { onLoopback } from "../../harness/clusterOf.ts"
 import { makeLauncher } from "../../harness/Launcher.ts"
-import type { Program } from "../../harness/Program.ts"
 import type { History } from "./core/History.ts"
 import type { Setup } from "./core/script.ts"
 import { agentLogin, hostAddress, type Node, type Servers } from "./Servers.ts"
@@ -35,38 +35,25 @@ const Changes = Schema.Struct({
   )
 })
 
-interface Agent {
-  readonly id: string
-  readonly url: string
-  readonly server: Node
-  readonly process: Program
-}
-
 /** Starts the agents and waits until one leads. They are killed with the scope; their logs lie beside the servers'. */
-export const startAgents = Effect.fnUntraced(function* (
+export const startChaosAgents = Effect.fnUntraced(function* (
   program: string,
   { directory, nodes }: Servers,
   { preferredZone, zones }: Setup
 ): Effect.fn.Return<Agents, never, Scope.Scope> {
   const launcher = yield* makeLauncher(program, directory)
-  const ports = yield* Effect.promise(() => freePorts(2 * agentCount))
-  const places = nodes.slice(0, agentCount).map((server, index) => ({
+  const servers = nodes.slice(0, agentCount)
+  const places = servers.map((server, index) => ({
     id: `a${index}`,
-    server,
-    peer: `${hostAddress(server.host)}:${ports[2 * index]}`,
-    ops: `127.0.0.1:${ports[2 * index + 1]}`
-  }))
-  const configOf = clusterOf(places)
-  const all = places.map(({ server, ...place }) => {
-    const config = configOf(place, {
+    host: hostAddress(server.host),
+    settings: {
       node: { zone: zones[server.host], stateFolder: join(directory, "data", "agents") },
       backend: { kind: "valkey", url: `valkey://${server.address}`, ...agentLogin },
       rebalancer: { mode: "act", interval: "1s" },
       primaries: { mode: "act", cooldown: "1s", preferredZone }
-    })
-    return { id: place.id, server, url: `http://${place.ops}`, process: launcher.agent(place.id, config) }
-  })
-  const agents = new Agents(all)
+    }
+  }))
+  const agents = new Agents(yield* startAgents(launcher, yield* onLoopback(places)), servers)
   yield* Effect.promise(() => agents.leader())
   return agents
 })
@@ -74,15 +61,18 @@ export const startAgents = Effect.fnUntraced(function* (
 /** Running agents. */
 export class Agents {
   readonly #all: ReadonlyArray<Agent>
+  /** The server of each agent. */
+  readonly #servers: ReadonlyArray<Node>
   #orders = 0
 
-  constructor(all: ReadonlyArray<Agent>) {
+  constructor(all: ReadonlyArray<Agent>, servers: ReadonlyArray<Node>) {
     this.#all = all
+    this.#servers = servers
   }
 
   /** The id of the agent whose `backend.url` names the server, if there is one. */
   beside(server: Node): string | undefined {
-    return this.#all.find((agent) => agent.server === server)?.id
+    return this.#all[this.#servers.indexOf(server)]?.id
   }
 
   /** The problems in the status of each agent. */
@@ -96,37 +86,32 @@ export class Agents {
    */
   async order(method: "POST" | "DELETE", path: string, json?: unknown): Promise<string | undefined> {
     const running = this.#all.filter(({ process }) => process.exit === undefined)
-    const { url } = running[this.#orders++ % running.length] as Agent
-    const body =
-      json === undefined ? {} : { headers: { "content-type": "application/json" }, body: JSON.stringify(json) }
+    const { ask } = running[this.#orders++ % running.length] as Agent
     let refusal: string | undefined
     await pollUntil(async () => {
-      const response = await fetch(`${url}${path}`, { method, signal: AbortSignal.timeout(30_000), ...body })
-      const answer = `${response.status} ${await response.text()}`
-      refusal = response.ok ? undefined : answer
-      return response.status >= 500 ? `${method} ${path}: ${answer}` : undefined
+      const { body, status } = await ask(path, { method, ...(json !== undefined && { body: JSON.stringify(json) }) })
+      refusal = status < 300 ? undefined : `${status} ${body}`
+      return status >= 500 ? `${method} ${path}: ${refusal}` : undefined
     }, patience)
     return refusal
   }
 
   /** The failovers in the agents' history. */
   async failovers(): Promise<History["recorded"]> {
-    const response = await fetch(`${this.#all[0]?.url}/v1/history?limit=1000`, {
-      signal: AbortSignal.timeout(10_000)
-    })
-    return Schema.decodeUnknownSync(Changes)(await response.json())
+    const body = await (this.#all[0] as Agent).get("/v1/history?limit=1000")
+    return Schema.decodeUnknownSync(Changes)(JSON.parse(body))
       .changes.filter(({ group }) => group !== undefined)
       .map(({ cause, to }) => ({ address: to, cause: cause?.kind }))
   }
 
   /** Kills the agent on the host with SIGKILL, if there is one. */
   async kill(host: number): Promise<void> {
-    await this.#all.find(({ server }) => server.host === host)?.process.kill()
+    await this.#all.find((_, index) => this.#servers[index]?.host === host)?.process.kill()
   }
 
   /** Starts that agent again, and waits until an agent leads. */
   async restart(host: number): Promise<void> {
-    this.#all.find(({ server }) => server.host === host)?.process.start()
+    this.#all.find((_, index) => this.#servers[index]?.host === host)?.process.start()
     await this.leader()
   }
 
@@ -155,8 +140,8 @@ export class Agents {
   }
 }
 
-const statusOf = async ({ id, process, url }: Agent): Promise<typeof Status.Type> => {
+const statusOf = async ({ ask, id, process }: Agent): Promise<typeof Status.Type> => {
   if (process.exit !== undefined) throw new Error(`agent ${id} ended with ${process.exit}: ${process.logTail(5)}`)
-  const response = await fetch(`${url}/v1/status`, { signal: AbortSignal.timeout(10_000) })
-  return Schema.decodeUnknownSync(Status)(await response.json())
+  const { body } = await ask("/v1/status")
+  return Schema.decodeUnknownSync(Status)(JSON.parse(body))
 }

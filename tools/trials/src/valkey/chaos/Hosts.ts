@@ -1,9 +1,9 @@
 /** Hosts that fail and return, with their servers and their agent. */
 import type { Timeline } from "../../harness/Timeline.ts"
+import { holdsWithin } from "../../harness/waiting.ts"
 import type { Agents } from "./Agents.ts"
 import type { Observer } from "./Observer.ts"
 import { type Node, readInfo, type Servers } from "./Servers.ts"
-import { until } from "./until.ts"
 import type { Workload } from "./Workload.ts"
 
 /** What a run consists of. */
@@ -24,13 +24,13 @@ const waits = { sync: 60_000, failOver: 25_000, placement: 45_000 }
  */
 export const loseHost = async (stage: Stage, host: number): Promise<boolean> => {
   const { agents, observer, servers, timeline, workload } = stage
-  await until(waits.sync, () => !observer.isMoving)
+  await holdsWithin(waits.sync, () => !observer.isMoving)
   await workload.whileResting(async () => {
     await awaitSync(stage)
     await Promise.all([...onHost(servers.members, host).map((node) => servers.kill(node)), agents.kill(host)])
   })
   timeline.note(`host ${host} is gone`)
-  return until(waits.failOver, () => onHost(observer.primaries, host).length === 0)
+  return holdsWithin(waits.failOver, () => onHost(observer.primaries, host).length === 0)
 }
 
 /** Starts the host again, and waits until its servers have their data. */
@@ -43,7 +43,10 @@ export const returnHost = async (stage: Stage, host: number): Promise<void> => {
 
 /** Whether every host came to hold at most one primary. */
 export const awaitSpread = ({ observer }: Stage): Promise<boolean> =>
-  until(waits.placement, () => new Set(observer.primaries.map(({ host }) => host)).size === observer.primaries.length)
+  holdsWithin(
+    waits.placement,
+    () => new Set(observer.primaries.map(({ host }) => host)).size === observer.primaries.length
+  )
 
 const onHost = (nodes: ReadonlyArray<Node>, host: number) => nodes.filter((node) => node.host === host)
 
@@ -52,7 +55,7 @@ const awaitSync = ({ observer, servers }: Stage) =>
     observer.primaries.map(async (primary) => {
       const written = await offsetOf(primary)
       for (const replica of servers.members.filter(({ shard }) => shard === primary.shard))
-        await until(waits.sync, async () => (await offsetOf(replica)) >= written)
+        await holdsWithin(waits.sync, async () => (await offsetOf(replica)) >= written)
     })
   )
 

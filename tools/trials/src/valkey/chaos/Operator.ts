@@ -4,11 +4,11 @@
  */
 import { setTimeout as pause } from "node:timers/promises"
 
+import { holdsWithin } from "../../harness/waiting.ts"
 import type { History, Order, StuckMove } from "./core/History.ts"
 import { newShard, noShard, type Setup, type Step } from "./core/script.ts"
 import { awaitSpread, loseHost, returnHost, type Stage } from "./Hosts.ts"
 import { fillOf, loadFunctions, type Node, readInfo } from "./Servers.ts"
-import { until } from "./until.ts"
 
 /** How long each kind of wait may take, in milliseconds. */
 const waits = { watch: 2500, job: 8000, failOver: 6000, empty: 120_000, growth: 45_000 }
@@ -91,7 +91,7 @@ export class Operator {
       case "LoadFunctions":
         await loadFunctions(this.#leaderOf(newShard))
         await this.#expect(
-          await until(waits.growth, () => observer.slotsOf(newShard) > 0),
+          await holdsWithin(waits.growth, () => observer.slotsOf(newShard) > 0),
           "the new shard got no slots"
         )
         // Clients must meet it, and every agent must have seen the last failover.
@@ -119,7 +119,7 @@ export class Operator {
     const refusal = await agents.order("POST", `/v1/groups/${primary?.address}/transfer`, {
       to: replica?.address
     })
-    const hasMoved = await until(waits.failOver, () => this.#primaryOf(shard) === replica)
+    const hasMoved = await holdsWithin(waits.failOver, () => this.#primaryOf(shard) === replica)
     await this.#expect(hasMoved, `the agents did not fail shard ${shard} over: ${refusal ?? "they accepted the order"}`)
   }
 
@@ -183,7 +183,7 @@ export class Operator {
     // The replica of a shard that has just been emptied may follow another shard's primary.
     if (!primary.address.endsWith(`:${(await readInfo(replica, "replication"))("master_port")}`)) return
     await replica.connection.call("CLUSTER", "FAILOVER")
-    const hasTakenOver = await until(waits.failOver, () => this.#primaryOf(shard) === replica)
+    const hasTakenOver = await holdsWithin(waits.failOver, () => this.#primaryOf(shard) === replica)
     timeline.note(`${replica.address} ${hasTakenOver ? "took" : "did not take"} shard ${shard} over`)
   }
 
@@ -191,7 +191,7 @@ export class Operator {
     const { observer } = this.#stage
     const known = observer.observed.jobs.length
     const hasBegun = () => observer.observed.jobs.slice(known).some((job) => job.from === (from ?? job.from))
-    await until(waits.job, () => hasBegun() || (from !== undefined && !this.#hasSlotsToDrain(from)))
+    await holdsWithin(waits.job, () => hasBegun() || (from !== undefined && !this.#hasSlotsToDrain(from)))
   }
 
   async #awaitProblem(right: string, shard: number): Promise<void> {
@@ -199,7 +199,7 @@ export class Operator {
     if (!this.#hasSlotsToDrain(shard)) return
     const since = timeline.now()
     // Much longer than allowed, to tell late from never.
-    const isNamed = await until(60_000, async () =>
+    const isNamed = await holdsWithin(60_000, async () =>
       (await agents.problems()).every((problems) => names(problems, right))
     )
     this.#stuck.push(isNamed ? { right, namedAfterMillis: timeline.now() - since } : { right })
@@ -207,7 +207,7 @@ export class Operator {
   }
 
   async #awaitEmpty(shard: number): Promise<void> {
-    if (await until(waits.empty, () => !this.#hasSlotsToDrain(shard))) return
+    if (await holdsWithin(waits.empty, () => !this.#hasSlotsToDrain(shard))) return
     this.#unfinished.push({ shard, slotsLeft: this.#stage.observer.slotsOf(shard) })
     await this.#noteProblems()
   }

@@ -6,12 +6,12 @@ import { randomBytes } from "node:crypto"
 import { setTimeout as pause } from "node:timers/promises"
 
 import type { Draw } from "../../harness/randomNumbers.ts"
+import { holdsWithin } from "../../harness/waiting.ts"
 import { SlotClient } from "../SlotClient.ts"
 import { slotTags } from "../slotTags.ts"
 import type { Writes } from "./core/History.ts"
 import type { Setup, ShardData } from "./core/script.ts"
 import { counterFunction, fillOf, maxmemoryBytes, type Node, readInfo, type Servers } from "./Servers.ts"
-import { until } from "./until.ts"
 
 const writerCount = 4
 
@@ -66,7 +66,7 @@ export class Workload {
   /** Runs the work while no write is under way. */
   async whileResting(work: () => Promise<void>): Promise<void> {
     this.#isResting = true
-    await until(30_000, () => this.#underWay === 0)
+    await holdsWithin(30_000, () => this.#underWay === 0)
     await work()
     this.#isResting = false
   }

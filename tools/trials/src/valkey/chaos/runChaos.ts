@@ -8,7 +8,7 @@ import { Data, Effect } from "effect"
 import { drawFrom } from "../../harness/randomNumbers.ts"
 import { Timeline } from "../../harness/Timeline.ts"
 import type { Server } from "../Server.ts"
-import { startAgents } from "./Agents.ts"
+import { startChaosAgents } from "./Agents.ts"
 import { brokenPromises } from "./core/brokenPromises.ts"
 import type { History } from "./core/History.ts"
 import { scriptOf } from "./core/script.ts"
@@ -60,7 +60,7 @@ const run = Effect.fnUntraced(function* (program: string, server: Server, seed: 
         observer,
         workload,
         timeline,
-        agents: yield* startAgents(program, servers, setup)
+        agents: yield* startChaosAgents(program, servers, setup)
       },
       setup
     )

@@ -2,7 +2,7 @@
 import type { Wan, WanNode } from "@coterie/tools-wan"
 
 /** One place per node, in order, with the node's own name or the engine's. */
-export const placements = (wan: Wan, nameOf: (node: WanNode) => string = idOf) =>
+export const placements = (wan: Wan, nameOf: (node: WanNode) => string = ({ index }) => idOf(index)) =>
   wan.nodes.map((node) => ({
     host: node.address,
     controlHost: node.underlayAddress,
@@ -10,4 +10,5 @@ export const placements = (wan: Wan, nameOf: (node: WanNode) => string = idOf) =
     id: nameOf(node)
   }))
 
-const idOf = ({ index }: WanNode): string => `n${index + 1}`
+/** The name of the node with this index. */
+export const idOf = (node: number): string => `n${node + 1}`
