@@ -19,10 +19,10 @@ export type NatsRequest<Server> = <Reply>(via: Server, subject: string, body?: o
 const send = (connection: NatsConnection, subject: string, body: object | string | undefined, timeout: number) =>
   connection.request(subject, typeof body === "object" ? JSON.stringify(body) : (body ?? ""), { timeout })
 
-const parse = <Reply>(subject: string, reply: Awaited<ReturnType<typeof send>>): Reply => {
-  const { error } = reply.json<{ readonly error?: object }>()
-  if (error !== undefined) throw new Error(`${subject}: ${JSON.stringify(error)}`)
-  return reply.json<Reply>()
+const parse = (subject: string, reply: Awaited<ReturnType<typeof send>>): unknown => {
+  const json = reply.json<{ readonly error?: object }>()
+  if (json.error !== undefined) throw new Error(`${subject}: ${JSON.stringify(json.error)}`)
+  return json
 }
 
 /** One request to a server of these tools, over a connection of its own. */
@@ -33,7 +33,7 @@ export const natsRequest = async <Reply = unknown>(
 ): Promise<Reply> => {
   const connection = await connect({ servers: url, user, pass: user, reconnect: false, timeout })
   try {
-    return parse(subject, await send(connection, subject, body, timeout))
+    return parse(subject, await send(connection, subject, body, timeout)) as Reply
   } finally {
     await connection.close()
   }
@@ -48,8 +48,8 @@ export const natsThrough = <Server>(
     (server: Server) => connect({ reconnect: false, timeout, ...optionsOf(server) }),
     (connection) => void connection.close()
   )
-  return async (via, subject, body) =>
-    parse(subject, await withConnection(via, (connection) => send(connection, subject, body, timeout)))
+  return async <Reply>(via: Server, subject: string, body?: object | string) =>
+    parse(subject, await withConnection(via, (connection) => send(connection, subject, body, timeout))) as Reply
 }
 
 /** The set is the subjects of the stream WRITES, which has three replicas. */
