@@ -23,7 +23,7 @@ export const smokeRuns = {
   judge: ["--rounds 2", /^\| misses +\| \d of 2/m, []],
   lead: ["--rounds 1 --seconds 3", /^\| cut +\| coterie lead +\| 0.0 s/m, ["etcd", "etcdctl"]],
   membership: ["--scenario kill-fast --nodes 4 --rounds 1", /^\| kill-fast.*\d s/m, []],
-  platform: ["--groups 1 --seconds 1 --idle", /^\| rest .*\d/m, ["etcd"]],
+  platform: ["--groups 1 --seconds 1 --idle", /^\| rest, 1 s .*\d MB/m, ["etcd"]],
   scale: [
     "--scenario shards --scenario groups --scenario planner --scenario members --scenario member-cores --nodes 10 --seconds 1",
     /^member-cores: [^]*\d ms/m,

@@ -3,15 +3,13 @@ import type { ChildProcess } from "node:child_process"
 import { mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
-import { fileURLToPath } from "node:url"
 
 import { freePorts, pollUntil, PollTimeout } from "@coterie/tools-engines"
 import { Effect, type Scope } from "effect"
 
+import { bundleProgram } from "../harness/bundleProgram.ts"
 import { killChild, node, startChild } from "../harness/children.ts"
 import type { ContenderPlace, ContenderSettings, FailoverTiming, FencedResources, LeaseStorePlace } from "./settings.ts"
-
-const script = fileURLToPath(new URL("contender.ts", import.meta.url))
 
 interface Contender {
   readonly settings: ContenderSettings
@@ -50,9 +48,10 @@ export const startContenders = (
   options: ContenderClusterOptions
 ): Effect.Effect<ContenderCluster, never, Scope.Scope> =>
   Effect.gen(function* () {
+    const program = yield* bundleProgram(new URL("contender.ts", import.meta.url))
     const peers = options.places ?? (yield* Effect.promise(loopback))
     const cluster = yield* Effect.acquireRelease(
-      Effect.sync(() => new ContenderCluster(options, peers)),
+      Effect.sync(() => new ContenderCluster(program, options, peers)),
       (started) => Effect.promise(() => started.close())
     )
     yield* Effect.promise(() => cluster.agreed())
@@ -62,10 +61,12 @@ export const startContenders = (
 /** A cluster of contenders. */
 export class ContenderCluster {
   readonly #folder = mkdtempSync(join(tmpdir(), "coterie-failover-"))
+  readonly #program: string
   readonly #contenders: ReadonlyArray<Contender>
 
   /** Starts one contender per peer. */
-  constructor(options: ContenderClusterOptions, peers: ReadonlyArray<ContenderPlace>) {
+  constructor(program: string, options: ContenderClusterOptions, peers: ReadonlyArray<ContenderPlace>) {
+    this.#program = program
     const { prefix, resources, store, timing } = options
     this.#contenders = peers.map(({ id }, index) => ({
       settings: {
@@ -183,7 +184,7 @@ export class ContenderCluster {
   }
 
   #spawn(contender: Contender): void {
-    const child = startChild([...contender.prefix, ...node, script, JSON.stringify(contender.settings)], {
+    const child = startChild([...contender.prefix, ...node, this.#program, JSON.stringify(contender.settings)], {
       stdio: ["pipe", "pipe", "ignore"],
       onLine: (line) => {
         if (contender.process !== child || !line.startsWith("{")) return
