@@ -185,7 +185,7 @@ export class ContenderCluster {
 
   #spawn(contender: Contender): void {
     const child = startChild([...contender.prefix, ...node, this.#program, JSON.stringify(contender.settings)], {
-      stdio: ["pipe", "pipe", "ignore"],
+      stdio: ["pipe", "pipe", "inherit"],
       onLine: (line) => {
         if (contender.process !== child || !line.startsWith("{")) return
         const said = JSON.parse(line) as { readonly leader: string | null } | { readonly calls: number }
