@@ -22,7 +22,8 @@ interface ChildOptions extends Pick<SpawnOptions, "env" | "stdio"> {
 /** Starts a child that does not outlive this process. */
 export const startChild = (command: ReadonlyArray<string>, { onLine, ...options }: ChildOptions): ChildProcess => {
   const [program = "", ...words] = [...boundToUs, ...command]
-  const child = spawn(program, words, options)
+  // Linux shares the processors by session, and each engine has its own. In ours, all children would get one share.
+  const child = spawn(program, words, { detached: setpriv !== undefined, ...options })
   // A child may be killed while it is being told something.
   child.stdin?.on("error", () => {})
   if (onLine !== undefined && child.stdout !== null) createInterface({ input: child.stdout }).on("line", onLine)
