@@ -54,6 +54,14 @@ const withoutBackups = round(
   {},
   { clock: 60_000, backups: { latest: {}, scheduled, copyProblem: "it timed out", unchecked: "g: no time" } }
 )
+const backingUp = (profiles) => {
+  const groupReports = new Map([["g", { replicas: [{ spec: { profile: "default" } }] }]])
+  const nodes = Object.entries({ a: [{ profile: "default", isCopying: true }], b: profiles }).map(([id, own]) => [
+    id,
+    { id, state: "up", groupReports, backups: { profiles: own } }
+  ])
+  return round({}, {}, {}, { nodes: new Map(nodes) })
+}
 const failover = { wanted: [{ group: { name: "g" }, to: "b", reason: "it is nearer", command: "promote b" }] }
 const ring = (node, keyId) => ({ node, keys: [{ keyId, primary: true }] })
 
@@ -265,6 +273,8 @@ export const agentCases = [
   ],
   ["replicas.backupOverdue", withoutBackups, "the backup of group g is overdue"],
   ["replicas.backupFailing", withoutBackups, "a takes no backups of g: no room"],
+  ["replicas.backupsDiffer", backingUp([{ profile: "default", isCopying: false }]), "are not copied on b, although"],
+  ["replicas.backupsDiffer", backingUp([]), "are not taken on b, although"],
   ["replicas.backupNotCopied", withoutBackups, "failing on a: it timed out"],
   [
     "replicas.cannotDefragment",

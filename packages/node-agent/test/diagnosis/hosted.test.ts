@@ -18,7 +18,7 @@ it.each(["etcd", "rqlite"])("a hosted %s is not started, reconfigured or recover
       .map(({ code, command, remedy }) => `${code}: ${remedy} ${command}`)
       .join("\n")
   const byHand =
-    /peers\.json|--force-new-cluster|if it exits, read its log|--initial-cluster| -join|member (add|remove|promote|update)|: renew it/
+    /peers\.json|--force-new-cluster|if it exits, read its log|--initial-cluster| -join|member (add|remove|promote|update)|(raise|larger) --quota-backend-bytes|etcdctl .*defrag|move the leadership away|: renew it/
   assert.match(remedies(false), byHand)
   assert.deepStrictEqual(
     [...new Set(remedies(true).split("\n"))].filter((line) => byHand.test(line)),
@@ -54,4 +54,20 @@ it("no recovery is advised for voters that their own hosts hold back", async () 
     .flatMap(({ reading }) => diagnose({ ...reading, members: reading.members.map(held) }, { isHosted: true }).findings)
     .flatMap(({ code, remedy }) => (code === "group.noQuorum" ? remedy : []))
   assert.deepStrictEqual([...new Set(remedies)], ["make room"])
+})
+
+const onNode = (member) => ({ ...member, node: "n1" })
+const onOneNode = ({ reading }) => ({ ...reading, members: reading.members.map(onNode) })
+
+it("nobody is told to start the agent of a stopped replica while that agent is alive", async () => {
+  const suite = suites.find(({ folders }) => folders.includes("etcd"))
+  const judged = await Promise.all(casesOf(suite).map(({ recording }) => judge(suite, recording)))
+  const starts = (living) =>
+    judged
+      .map(onOneNode)
+      .flatMap((reading) => diagnose(reading, { isHosted: true, living }).findings)
+      .filter(({ code, remedy = "" }) => !code.endsWith(".isolated") && /^start (its|the) machine/.test(remedy))
+      .map(({ code }) => code)
+  assert.includeMembers(starts([]), ["member.silent", "group.noQuorum"])
+  assert.deepStrictEqual(starts(["n1"]), [])
 })

@@ -15,7 +15,7 @@ it.live.skipIf(!requireEngine("etcd", "platform setup").available)(
       const before = processes()
       await setFlag("--no-such-flag=1")
       await says("status", /profile of 3 replicas has changed/)
-      assert.match(await coterie("restart --dry-run"), /3\. n\d\.\w+.*with the current profile/)
+      assert.match(await coterie("restart --dry-run"), /3\. n\d\.\w+ \(acme\).*with the current profile/)
       assert.deepStrictEqual(processes(), before)
       assert.match(await coterie("restart", 1), /exited right after the restart|restart\(\) failed/)
       assert.lengthOf(

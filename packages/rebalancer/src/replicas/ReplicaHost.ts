@@ -160,7 +160,12 @@ interface StoredBackup extends BackupVerdict {
 export interface BackupStore {
   /** The profiles whose groups are backed up, and why copies off the machine keep failing. */
   status(): Promise<{
-    readonly schedules: ReadonlyArray<{ readonly profile: string; readonly everyMs: number }>
+    readonly schedules: ReadonlyArray<{
+      readonly profile: string
+      readonly everyMs: number
+      /** Whether its backups are copied off the machine. Default: false. */
+      readonly isCopying?: boolean | undefined
+    }>
     readonly copyProblem?: string | undefined
   }>
   /** The complete backups of all groups. */

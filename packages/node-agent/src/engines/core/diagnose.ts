@@ -37,7 +37,7 @@ export const diagnose = (reading: EngineReading, options: DiagnoseOptions = {}):
   const accepted = mutable(options.muted ?? [])
   const facts = sharedFacts(reading, options, accepted)
   const all = [...applyRules(firstRules, facts), ...reading.findings, ...applyRules(lastRules, facts)]
-  const found = options.isHosted === true ? withHostedRemedies(all, reading) : all
+  const found = options.isHosted === true ? withHostedRemedies(all, reading, options.living) : all
   const { findings, muted } = resolve(found, { ...options, muted: accepted })
   return {
     verdict: findings.every(({ level }) => level === "note") ? "ok" : "degraded",

@@ -4,10 +4,17 @@ import { driverIdOf, shellLine } from "@coterie/election/rules"
 
 import { tlsRemedy } from "../../core/explainTls.ts"
 
+const haveAgents = (names: ReadonlyArray<string>, { members }: EngineReading, living: ReadonlyArray<string>): boolean =>
+  names.length > 0 && names.every((name) => living.includes(members.find((one) => one.name === name)?.node ?? ""))
+
 /** For a replica whose port is closed. `discard` is refused unless its group has a quorum. */
-export const hostedStart = (name: string, { groups }: EngineReading): string => {
-  const start = `start its machine and its agent; if they are running, read the log of ${name} there`
-  const group = groups.find(({ copies }) => copies.some(({ member, state }) => member === name && state === "down"))
+export const hostedStart = (name: string, reading: EngineReading, living: ReadonlyArray<string> = []): string => {
+  const start = haveAgents([name], reading, living)
+    ? `its agent is running, and starts it; if this lasts, read the log of ${name} there`
+    : `start its machine and its agent; if they are running, read the log of ${name} there`
+  const group = reading.groups.find(({ copies }) =>
+    copies.some(({ member, state }) => member === name && state === "down")
+  )
   return group?.leader === undefined
     ? start
     : `${start}, or rebuild it with ${shellLine(["coterie", "group", "discard", driverIdOf(group), name])}`
@@ -18,6 +25,7 @@ interface Commands {
   readonly discard: string
   readonly recover: string
   readonly why: string
+  readonly raiseLimit: string
 }
 
 const applyProfiles = "run coterie reload at each agent, and then coterie restart"
@@ -37,6 +45,17 @@ const remedies: ReadonlyArray<readonly [RegExp, (commands: Commands, finding: Fi
     /^etcd\.stalled$/,
     (_, { remedy }) =>
       `${remedy}; if that shows nothing, or if its machine's address has changed, restart the replica with coterie restart NODE`
+  ],
+  [
+    /^etcd\.(noSpace|nearQuota)$/,
+    // `--max-size` overrules the profile's quota, so it is the one setting that works for every group.
+    ({ raiseLimit }) =>
+      `with defragment: true in the profile, the agents reclaim unused space and end an alarm by themselves; if that is not enough, have the tenant delete keys, or run ${raiseLimit} and then coterie restart`
+  ],
+  [
+    /^etcd\.defragmenting$/,
+    (_, { remedy }) =>
+      remedy === undefined ? undefined : "wait up to a minute for each GB of data, and then check its disk"
   ],
   [/\.(clusterIdMismatch|noVote|idChanged|walLost)$/, ({ discard }) => `rebuild the replica with ${discard}`],
   [
@@ -80,8 +99,12 @@ const remedies: ReadonlyArray<readonly [RegExp, (commands: Commands, finding: Fi
 const irrelevant = "etcd.removed"
 
 /** The findings as a platform's operator needs them. */
-export const withHostedRemedies = (findings: ReadonlyArray<Finding>, reading: EngineReading): ReadonlyArray<Finding> =>
-  findings.filter(({ code }) => code !== irrelevant).map((finding) => withRemedy(finding, reading))
+export const withHostedRemedies = (
+  findings: ReadonlyArray<Finding>,
+  reading: EngineReading,
+  living: ReadonlyArray<string> = []
+): ReadonlyArray<Finding> =>
+  findings.filter(({ code }) => code !== irrelevant).map((finding) => withRemedy(finding, reading, living))
 
 /** For a replica that its own host holds back, neither a start nor a recovery helps. */
 const holdBehind = ({ code, members: names }: Finding, { groups, members }: EngineReading): string | undefined => {
@@ -96,11 +119,14 @@ const holdBehind = ({ code, members: names }: Finding, { groups, members }: Engi
   return members.find(({ hold, name }) => hold !== undefined && concerned.has(name))?.hold
 }
 
-const withRemedy = (finding: Finding, reading: EngineReading): Finding => {
-  const { groups } = reading
+const withRemedy = (finding: Finding, reading: EngineReading, living: ReadonlyArray<string>): Finding => {
+  const commands = commandsFor(finding, reading.groups)
+  const isStarting = /^group\.no(Quorum|Copy)$/.test(finding.code) && haveAgents(finding.members, reading, living)
   const remedy =
     holdBehind(finding, reading) ??
-    remedies.find(([codes]) => codes.test(finding.code))?.[1](commandsFor(finding, groups), finding)
+    (isStarting
+      ? `the agents of the missing voters are running, and start them; if this lasts, ${commands.why} says why`
+      : remedies.find(([codes]) => codes.test(finding.code))?.[1](commands, finding))
   const { command: _command, ...rest } = finding
   return remedy === undefined ? finding : { ...rest, remedy }
 }
@@ -113,7 +139,8 @@ const commandsFor = ({ members }: Finding, groups: EngineReading["groups"]): Com
   return {
     discard: shellLine(["coterie", "group", "discard", group, onlyOf(members) ?? "NODE"]),
     recover: shellLine(["coterie", "group", "recover", onlyOf(leaderless.map(driverIdOf)) ?? "GROUP"]),
-    why: shellLine(["coterie", "why", "replicas", group])
+    why: shellLine(["coterie", "why", "replicas", group]),
+    raiseLimit: shellLine(["coterie", "group", "set", group, "--max-size", "SIZE"])
   }
 }
 

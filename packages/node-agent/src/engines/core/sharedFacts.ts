@@ -17,6 +17,8 @@ export interface RemedyOptions {
   readonly ifGone?: ((member: string) => string | undefined) | undefined
   /** The members are replicas of a platform: hosts start them, and `coterie group` recovers them. */
   readonly isHosted?: boolean | undefined
+  /** On a platform, the nodes whose agents are alive, and start their replicas themselves. */
+  readonly living?: ReadonlyArray<string> | undefined
   /** The nodes that are being decommissioned, or have been, by the names that operators gave. */
   readonly retired?: ReadonlyArray<string> | undefined
 }

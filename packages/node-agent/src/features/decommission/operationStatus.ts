@@ -46,7 +46,7 @@ const farewell = "3 seconds"
 /** Shows the operations in `status` until the scope closes. Returns how the leader of a term publishes them. */
 export const shareOperationStatus = Effect.gen(function* () {
   const status = yield* Status
-  const { members } = yield* Membership
+  const { members, self } = yield* Membership
   const { agents } = yield* PeerNetwork
   const document = yield* Effect.mapError(
     VersionedDocument.make({
@@ -72,7 +72,7 @@ export const shareOperationStatus = Effect.gen(function* () {
   yield* status.show(
     decommissionStatus,
     Effect.map(current, ({ decommissioned, leaving }) =>
-      leaving === undefined && decommissioned.length === 0 ? undefined : { leaving, decommissioned }
+      leaving === undefined && !decommissioned.includes(self) ? undefined : { leaving, decommissioned }
     )
   )
   yield* Effect.forkScoped(stopOnceDecommissioned(Stream.map(document.changes, ({ value }) => value)), {

@@ -3,7 +3,7 @@ import { Schema } from "effect"
 
 import { statusField } from "../../runtime/status/StatusField.ts"
 
-/** Nodes that are leaving or have left, as far as this node has heard; absent while there are none. */
+/** The node that is leaving, as far as this node has heard. Otherwise only an agent that has itself left has the field. */
 export const decommissionStatus = statusField({
   name: "decommission",
   label: "leaving",
@@ -12,8 +12,7 @@ export const decommissionStatus = statusField({
     decommissioned: Schema.Array(Schema.String)
   }),
   line: ({ decommissioned, leaving }) =>
-    [
-      ...(leaving === undefined ? [] : [`${leaving} (coterie decommission shows how far)`]),
-      ...(decommissioned.length === 0 ? [] : [`decommissioned: ${decommissioned.join(", ")}`])
-    ].join("; ")
+    leaving === undefined
+      ? `decommissioned: ${decommissioned.join(", ")}`
+      : `${leaving} (coterie decommission shows how far)`
 })

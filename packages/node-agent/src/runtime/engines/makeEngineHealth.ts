@@ -51,7 +51,7 @@ export const makeEngineHealth = Effect.gen(function* () {
   const { all: engines } = yield* OpenEngines
   const readers = readersOf(engines)
   const shared = yield* shareReadings(readers)
-  const { ages, judge } = makeJudge(readers, engines, yield* Status)
+  const { ages, judge } = makeJudge(readers, engines, yield* Status, members)
   const readChanges = makeReadChanges(readers, self)
   const news = Latch.makeUnsafe()
   let groups: GroupsSource = { fresh: Effect.succeed([]), known: Effect.succeed([]) }
@@ -137,11 +137,12 @@ const onPlatform = Effect.fnUntraced(function* (parts: PlatformParts) {
   })
   const status = yield* Status
   const agesOfAll = yield* shareAges(parts.ages)
-  let { judge } = makeJudge(parts.readers, parts.engines, status)
+  let { judge } = makeJudge(parts.readers, parts.engines, status, members)
   let judgedAtMillis = -Infinity
   const check = Effect.gen(function* () {
     const nowMillis = yield* monotonicMillis
-    if (nowMillis - judgedAtMillis > gapMillisMax) judge = makeJudge(parts.readers, parts.engines, status).judge
+    if (nowMillis - judgedAtMillis > gapMillisMax)
+      judge = makeJudge(parts.readers, parts.engines, status, members).judge
     judgedAtMillis = nowMillis
     const readings = yield* about({})
     const reports = yield* judge(readings)
@@ -215,7 +216,8 @@ const ifGone = (engine: OpenEngine | undefined) => (member: string) => {
 const makeJudge = (
   readers: ReadonlyMap<string, EngineReader>,
   engines: ReadonlyArray<OpenEngine>,
-  status: Status["Service"]
+  status: Status["Service"],
+  members: Effect.Effect<ReadonlyArray<Member>>
 ) => {
   let sinceMillis: ReadonlyMap<string, number> = new Map()
   const ages = Effect.map(monotonicMillis, (nowMillis): Ages =>
@@ -224,6 +226,7 @@ const makeJudge = (
   const judge = Effect.fnUntraced(function* (readings: ReadonlyArray<SourcedReading>, told: Ages = []) {
     const retired = yield* status.retiredMembers
     const mutedCodes = yield* status.mutedCodes
+    const living = (yield* members).flatMap(({ id, state }) => (state === "alive" ? id : []))
     const nowMillis = yield* monotonicMillis
     const longest = new Map(told.toSorted(([, one], [, other]) => one - other))
     const since = (key: string) => Math.min(sinceMillis.get(key) ?? nowMillis, nowMillis - (longest.get(key) ?? 0))
@@ -232,6 +235,7 @@ const makeJudge = (
         ageOf: (finding) => nowMillis - since(keyOf(name, finding)),
         muted: mutedCodes,
         retired,
+        living,
         rearrange: readers.get(name)?.rearrange,
         ifGone: ifGone(engines.find((engine) => engine.name === name)),
         isHosted: engines.some((engine) => engine.name === name && engine.isHosted())

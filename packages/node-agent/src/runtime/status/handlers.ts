@@ -95,7 +95,10 @@ const reportWith = Effect.fnUntraced(function* (declared: ReadonlyArray<StatusFi
     notes,
     findings: isTaken(declared, "findings") ? undefined : findings,
     unchecked: isTaken(declared, "unchecked") ? undefined : reports.flatMap(({ unchecked = [] }) => unchecked),
-    membership: { mode: config.membership.mode, ...countStates(yield* (yield* Membership).members) },
+    membership: {
+      mode: config.membership.mode,
+      ...countStates(yield* (yield* Membership).members, yield* status.retiredMembers)
+    },
     election: yield* electionReport,
     ...fields.values
   } satisfies StatusReport
@@ -116,7 +119,9 @@ const electionReport = Effect.gen(function* () {
   return { strategy: config.election.strategy, leader, isLeader, term, quorum, voters }
 })
 
-const countStates = (members: ReadonlyArray<Member>) => {
+/** A decommissioned agent is not missed. */
+const countStates = (all: ReadonlyArray<Member>, retired: ReadonlyArray<string>) => {
+  const members = all.filter(({ id, state }) => state === "alive" || !retired.includes(id))
   const count = (wanted: MemberState) => members.filter(({ state }) => state === wanted).length
   return { alive: count("alive"), suspect: count("suspect"), dead: count("dead"), left: count("left") }
 }

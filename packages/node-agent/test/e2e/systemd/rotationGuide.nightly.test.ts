@@ -122,7 +122,7 @@ it.skipIf(gates.some(({ available }) => !available)).each(["rqlite", "etcd"])(
     await accepted(3, oldLogin)
     await run(...blocksOf(`Change the agents' password on ${engine}`))
     await accepted(0, oldLogin)
-    assert.match(await type("coterie restart n2"), /^restarted n2\S*$/m)
+    assert.match(await type("coterie restart n2"), /^restarted n2\S* \(acme\)$/m)
     await isWell()
     await run("touch stop && wait && wc -l writes.log && sort -k2n writes.log | tail -n 3")
 

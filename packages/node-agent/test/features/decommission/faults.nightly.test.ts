@@ -58,7 +58,7 @@ describe.concurrent("an agent that dies", () => {
 
       yield* leader.until("status", new RegExp(`agent ${dead.id} is dead \\[agent.down]\n  start it`))
       assert.match(yield* other.run(`decommission ${dead.id} --dead`), /is decommissioned\n/)
-      const status = yield* other.until("status", /decommissioned: /)
+      const status = yield* other.until("status", /^(?![^]*(leaving|dead))/)
       assert.notMatch(status, /start it|still a listed voter/)
       assert.deepStrictEqual(yield* leader.election.quorum, { alive: 2, needed: 2, present: true })
       assert.notInclude(yield* leader.run("why leader"), dead.id)

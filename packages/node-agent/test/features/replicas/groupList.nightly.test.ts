@@ -60,6 +60,8 @@ describe("create", () => {
       yield* says("status", finding)
       for (const at of three) assert.match(yield* run("status", at), finding)
       yield* says("why replicas acme", /is not running: its data is gone/)
+      yield* says("replicas", /acme +degraded/)
+      assert.match(yield* run("group show acme"), /acme is degraded, with 2 of 3 voters/)
     }).pipe(quickly)
   )
 
@@ -68,7 +70,7 @@ describe("create", () => {
       const { reaches, run, says, state } = yield* emptyPlatform("learner", [...three, "n4"], { n2: [] })
       state.isCopying = true
       yield* run("group create acme --detach")
-      yield* says("group show acme", /acme is founding, with 1 of 3 voters: .*catch up/)
+      yield* says("group show acme", /acme is \w+ \(founding\), with 1 of 3 voters: .*catch up/)
       assert.match(yield* run("group endpoints acme"), /still being created/)
       state.isCopying = false
       yield* reaches({ acme: "n1 n3 n4" })
@@ -136,7 +138,7 @@ it.effect("clients find their group without a coordinator, and a lost list loses
     assert.lengthOf(urls(yield* run("group endpoints acme")), 2)
     loseList("n1")
     yield* start("n1")
-    assert.strictEqual(withoutHealth(yield* says("group show acme", /ready, with 3 of 3/)), withoutHealth(before))
+    assert.strictEqual(withoutHealth(yield* says("group show acme", /is ok, with 3 of 3/)), withoutHealth(before))
     assert.lengthOf(state.log, steps)
   }).pipe(quickly)
 )
@@ -197,7 +199,7 @@ it.effect("recover serves from a copy of the survivor, and keeps the old replica
 
     yield* powerOn("n2", "n3")
     for (const at of three) assert.isEmpty(urls(yield* run("group endpoints acme", at)).filter((url) => old.has(url)))
-    yield* says("group show acme", /ready, with 3 of 3 voters\n/)
+    yield* says("group show acme", /is ok, with 3 of 3 voters\n/)
     assert.deepStrictEqual(
       replicas.filter(({ url }) => old.has(url)).map(({ isRunning }) => isRunning),
       [false, false, false]

@@ -8,7 +8,7 @@ import { reportCall } from "../../../src/features/replicas/model/nodeCalls.ts"
 import { quickly, three, until } from "./fleet.ts"
 import { emptyPlatform, urls, withAcme } from "./listedFleet.ts"
 
-const isWhole = /ready, with 3 of 3 voters\n/
+const isWhole = /is ok, with 3 of 3 voters\n/
 
 const waitFor = (holds: () => boolean) => until(Effect.sync(holds), (isTrue) => isTrue)
 

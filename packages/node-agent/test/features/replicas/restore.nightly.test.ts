@@ -9,7 +9,7 @@ import { Effect, Fiber } from "effect"
 import { quickly, until } from "./fleet.ts"
 import { withAcme, withoutHealth } from "./listedFleet.ts"
 
-const isWhole = /ready, with 3 of 3 voters\n/
+const isWhole = /is ok, with 3 of 3 voters\n/
 
 const waitFor = (holds: () => boolean) => until(Effect.sync(holds), (isTrue) => isTrue)
 

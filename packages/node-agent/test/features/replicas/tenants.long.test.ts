@@ -198,7 +198,7 @@ it.effect.each([
       "group set acme --replicas 3",
       ...commands.map((one) => `group ${one}`)
     ])
-      assert.notMatch(yield* says(line, remedy), /group recover|--from|--purge|is ready/, line)
+      assert.notMatch(yield* says(line, remedy), /group recover|--from|--purge|is ok/, line)
   }).pipe(quickly)
 )
 

@@ -7,7 +7,7 @@ import { Effect, Fiber } from "effect"
 import { quickly, three, until } from "./fleet.ts"
 import { emptyPlatform, imageOf, urls, withAcme, withoutHealth } from "./listedFleet.ts"
 
-const isWhole = /ready, with 3 of 3 voters\n/
+const isWhole = /is ok, with 3 of 3 voters\n/
 
 const waitFor = (holds: () => boolean) => until(Effect.sync(holds), (isTrue) => isTrue)
 
@@ -82,7 +82,7 @@ it.effect("old images of most voters don't revive a deleted group, until an oper
 )
 
 it.effect.each([
-  ["group set acme --replicas 4", /ready, with 4 of 4 voters\n/],
+  ["group set acme --replicas 4", /is ok, with 4 of 4 voters\n/],
   ["group delete acme --yes", /no group acme/],
   ["group recover acme --from n2 --yes", isWhole]
 ] as const)("the nodes prove a change that the registry has lost: %s", ([line, result]) =>

@@ -94,7 +94,7 @@ export const silent = rule({
     if (node !== undefined)
       return `it is being decommissioned, so leave it down; coterie decommission ${node} --dead takes it out`
     if (facts.isHosted === true && cause === "refused" && member.isReachedByPeers !== true)
-      return hostedStart(member.name, facts.reading)
+      return hostedStart(member.name, facts.reading, facts.living)
     const { remedy } = explanations[cause](member)
     const wayOut = wayOutOf(facts, member, cause)
     return (

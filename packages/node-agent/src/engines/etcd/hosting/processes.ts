@@ -272,12 +272,12 @@ const fitQuota = Effect.fnUntraced(function* (access: Access, url: string, isCom
   const { quota, share, size } = yield* measure
   if (Number.isNaN(share)) return ["could not check whether the backup fits the quota"]
   if (share < defragmentAtShare) return []
-  const sentence = `the backup's data needs ${formatBytes(size)}, and the quota is ${formatBytes(quota)}; raise --quota-backend-bytes in the profile, or the group's --max-size`
+  const sentence = `the backup's data needs ${formatBytes(size)}, and the quota is ${formatBytes(quota)}; raise the group's --max-size, or without one, --quota-backend-bytes in the profile`
   return share < 1 ? [sentence] : yield* Effect.fail(sentence)
 }, Effect.scoped)
 
 const alarmAdvice: Readonly<Record<string, string>> = {
-  NOSPACE: "if the alarm returns, delete keys or raise --quota-backend-bytes in the profile",
+  NOSPACE: "if the alarm returns, delete keys or raise the group's --max-size",
   CORRUPT: "the old members had different data, so check the group's keys"
 }
 

@@ -84,7 +84,8 @@ export const localBackups = Effect.fnUntraced(function* (
     status: async () => ({
       schedules: profilesWithBackups(parts).map(({ backup, profile }) => ({
         profile,
-        everyMs: Duration.toMillis(backup.every)
+        everyMs: Duration.toMillis(backup.every),
+        isCopying: backup.command !== undefined
       })),
       copyProblem: copier.problem()
     }),

@@ -85,11 +85,11 @@ export const scheduleBackups = Effect.fnUntraced(function* (
       if (everyMs !== undefined) scheduled.set(id, { replica, health, everyMs, since, takenAt })
     }
     for (const id of failures.keys()) if (!isDue(scheduled.get(id), now)) failures.delete(id)
-    const summary = {
+    reportBackups({
       ...summaryOf(latest, scheduled, (id) => problem ?? lastingProblem(failures.get(id))),
+      profiles: schedules.map(({ isCopying = false, profile }) => ({ profile, isCopying })),
       copyProblem
-    }
-    reportBackups(latest.size + scheduled.size === 0 ? undefined : summary)
+    })
     yield* Effect.fromResult(listing)
   })
   const takeIfDue = Effect.fnUntraced(function* ([id, { replica }]: readonly [string, Scheduled]) {

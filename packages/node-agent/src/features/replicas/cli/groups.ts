@@ -214,13 +214,11 @@ const whyNotAwaited = (record: GroupRecord): string | undefined => {
   return `${fewOf(downNodes)} ${downNodes.length === 1 ? "is" : "are"} down; the agents go on, and coterie group show ${group} shows the progress`
 }
 
-/** The record's `ready` says only that the creation has ended. */
-const describeState = (record: GroupRecord): string => {
-  const { hasQuorum, isHeldBack, isSuspended, state } = record
-  if (isSuspended === true) return "suspended"
-  if (state !== "ready") return state
-  if (!hasQuorum) return "unavailable"
-  return isHeldBack === true ? "degraded" : state
+/** The record's `ready` says only that the creation has ended. A coordinator of 2.0 sends no `condition`. */
+const describeState = ({ condition, hasQuorum, isSuspended, isWhole, state }: GroupRecord): string => {
+  const shown = condition ?? (isWhole ? "ok" : hasQuorum ? "degraded" : "unavailable")
+  if (isSuspended === true) return `${shown} (suspended)`
+  return state === "founding" ? `${shown} (founding)` : shown
 }
 
 const sizeText = (bytes: number | undefined): string => (bytes === undefined ? "-" : formatBytes(bytes))

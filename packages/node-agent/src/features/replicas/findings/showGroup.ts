@@ -18,7 +18,7 @@ import {
 import { holdOf } from "../state/core/holds.ts"
 import { usageOf } from "../tenants/core/limits.ts"
 import { whyNotRebuilt } from "./core/healthRules.ts"
-import { noTarget, obstacleOf } from "./core/overview.ts"
+import { noTarget, obstacleOf, shownState } from "./core/overview.ts"
 import { portProblem } from "./core/portRules.ts"
 import { foundingProblem } from "./core/registryRules.ts"
 
@@ -41,6 +41,7 @@ export const showGroup = Effect.fnUntraced(function* (group: string, round: Acti
     group,
     id: idOf(status),
     state: registered?.founding === undefined ? "ready" : "founding",
+    condition: shownState(status),
     replicas: wanted,
     profile: registered?.profile,
     port: registered?.port,

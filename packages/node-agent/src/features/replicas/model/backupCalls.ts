@@ -14,6 +14,8 @@ export const BackupSummary = Schema.Struct({
     Schema.String,
     Schema.Struct({ group: Schema.String, everyMs: Schema.Finite, since: Schema.Finite, problem: Text })
   ),
+  /** The profiles that have backups on this node, each with whether they are copied off the machine. */
+  profiles: Schema.optional(Schema.Array(Schema.Struct({ profile: Schema.String, isCopying: Schema.Boolean }))),
   copyProblem: Text,
   /** Why a check of one of its latest backups could not run. */
   unchecked: Text

@@ -149,6 +149,8 @@ export const GroupRecord = Schema.Struct({
   id: Text,
   /** `founding` until a majority of the wanted voters is first confirmed. Only then do clients get its addresses. */
   state: Schema.Literals(["founding", "ready"]),
+  /** Its `state` in `/v1/replicas` and in the list of groups. */
+  condition: Schema.optional(GroupState),
   /** How many it should have. */
   replicas: Schema.Natural,
   /** Absent for a group of the host's `wanted`. */

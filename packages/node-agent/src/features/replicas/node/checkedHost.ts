@@ -117,7 +117,9 @@ const HostedBackup = Schema.Struct({
 export type HostedBackup = typeof HostedBackup.Type
 
 const BackupStatus = Schema.Struct({
-  schedules: Schema.Array(Schema.Struct({ profile: Schema.String, everyMs: Schema.Finite })),
+  schedules: Schema.Array(
+    Schema.Struct({ profile: Schema.String, everyMs: Schema.Finite, isCopying: Schema.optional(Schema.Boolean) })
+  ),
   copyProblem: Schema.optional(Schema.String)
 })
 

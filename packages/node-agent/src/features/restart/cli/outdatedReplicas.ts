@@ -70,7 +70,6 @@ export const dueReplicas = (
 export const restartReplicas = Effect.fnUntraced(function* (replicas: ReadonlyArray<RestartNode>) {
   for (const [id, own] of Map.groupBy(replicas, ({ name, platformNode = name }) => platformNode)) {
     const names = own.map(({ name }) => name)
-    yield* note(printable(`  restarting ${fewOf(names)} with the current profile`))
     yield* ask(
       ProfilesApi,
       ({ profiles }) => profiles.restart({ params: { id }, payload: { replicas: names } }),

@@ -15,6 +15,7 @@ import { commandsFor, type Scope, scopeOf } from "../core/commandsFor.ts"
 import { progressFor, progressOfCommand, selectNodes } from "../core/progress.ts"
 import { requestOf } from "../core/requestOf.ts"
 import type { View } from "../core/RestartRequest.ts"
+import { withTenants } from "../core/withTenants.ts"
 import { type RestartProgress, RestartReport } from "../responses.ts"
 import { type Asking, makeAgentsAccess } from "./agentsAccess.ts"
 import { askLeavingNode, askRestart } from "./askAgents.ts"
@@ -167,7 +168,9 @@ const withAgents = Effect.fnUntraced(function* (wanted: RestartArguments, method
   const { progress, save } = yield* holdTurn(names, wanted.wait)
   const run = runFrom({ ...access, save }, progress)
   if (run.request.done.length > 0)
-    yield* note(printable(`an earlier run has restarted ${fewOf(run.request.done)}; --cancel forgets that`))
+    yield* note(
+      printable(`an earlier run has restarted ${fewOf(withTenants(run.view, run.request.done))}; --cancel forgets that`)
+    )
   if (run.request.result !== undefined)
     yield* note(printable(`${run.request.interrupted} has restarted since the last run`))
   return yield* restartAll(run)
@@ -203,5 +206,7 @@ const prepare = Effect.fnUntraced(function* <Needs>(wanted: RestartArguments, me
 
 const restartAll = <R>(run: Run<R>) =>
   Effect.flatMap(takeSteps(run), (nodes) =>
-    printReport(Restarted, { schema: "restarted/v1", nodes }, () => [printable(`restarted ${listed(nodes)}`)])
+    printReport(Restarted, { schema: "restarted/v1", nodes }, () => [
+      printable(`restarted ${listed(withTenants(run.view, nodes))}`)
+    ])
   )

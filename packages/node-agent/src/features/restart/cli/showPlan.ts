@@ -16,6 +16,7 @@ import { failureLines, quotes } from "../core/failureLines.ts"
 import { atBest } from "../core/foresee.ts"
 import { nextStep } from "../core/nextStep.ts"
 import { planTurns } from "../core/planTurns.ts"
+import { withTenants } from "../core/withTenants.ts"
 import { whyNotRunnable } from "./runProgram.ts"
 import type { Run } from "./takeSteps.ts"
 
@@ -141,14 +142,14 @@ export const showPlan = Effect.fnUntraced(function* <R>(run: Run<R>) {
   yield* showProblems(run, blockers)
   yield* printReport(RestartPlan, { schema: "restart-plan/v1", done, problems: problemsOf(run), steps }, () =>
     [
-      ...(done.length === 0 ? [] : [`an earlier run has restarted ${fewOf(done)}`]),
+      ...(done.length === 0 ? [] : [`an earlier run has restarted ${fewOf(withTenants(view, done))}`]),
       ...plan.flatMap(({ members, moves, nodes, notes, reasons }, index) => {
         const lines =
           run.restartByHost === undefined
             ? new Set(nodes.map((node) => shellLine(commands.get(node) ?? [])))
             : [`restart ${fewOf(nodes)} with the current profile`]
         const first = moves.length === 0 ? "" : `, after ${plural(moves.length, "handover")}`
-        return [`${index + 1}. ${fewOf(members)}${first}: ${[...lines].join("; ")}`].concat(
+        return [`${index + 1}. ${fewOf(withTenants(view, members))}${first}: ${[...lines].join("; ")}`].concat(
           reasons.flatMap((reason) => {
             const turn = plan.findIndex((other) => other.reasons.includes(reason))
             const cause = turn < index ? `see turn ${turn + 1}` : reason
@@ -164,7 +165,7 @@ export const showPlan = Effect.fnUntraced(function* <R>(run: Run<R>) {
   const step = nextStep(request, view)
   const others = "reasons" in step ? step.reasons : []
   const reasons = new Set([
-    ...(held.length > 0 ? [`${fewOf(held)} may not stop now`] : others),
+    ...(held.length > 0 ? [`${fewOf(withTenants(view, held))} may not stop now`] : others),
     ...failures.map(({ detail }) => detail),
     ...missingPrograms(run)
   ])

@@ -19,6 +19,7 @@ import { changedLeaders, leadersIn, leadersToRemember } from "../core/originalLe
 import { countTurns, type PlannedTurn, turnsOf } from "../core/planTurns.ts"
 import { stoppedAt } from "../core/progress.ts"
 import type { RestartRequest, View } from "../core/RestartRequest.ts"
+import { withTenants } from "../core/withTenants.ts"
 import type { RestartNode, RestartProgress } from "../responses.ts"
 import type { ClusterAccess } from "./ClusterAccess.ts"
 import { runProgram } from "./runProgram.ts"
@@ -58,10 +59,13 @@ export const takeSteps = <R>(run: Run<R>) => {
   const stopped = () => {
     const { done, left, turn } = run.request
     const at = (turn ?? turnsOf(run.request, run.view)[0])?.nodes[0] ?? left[0]
-    const where = at === undefined ? "not all leaders are back where they were; " : stoppedAt(at, run.progress)
+    const where =
+      at === undefined
+        ? "not all leaders are back where they were; "
+        : stoppedAt(at, run.progress, withTenants(run.view, [at])[0])
     const isOver = at === undefined && displaced(run.request, run.view).length === 0
     return [
-      ...(done.length === 0 ? [] : [`restarted ${listed(done)}`]),
+      ...(done.length === 0 ? [] : [`restarted ${listed(withTenants(run.view, done))}`]),
       ...forgottenLeaders(run),
       ...(isOver ? [] : [where + run.access.howToGoOn(run.request, run.view)])
     ].join("\n")
@@ -216,10 +220,10 @@ const countFailure = <R>(run: Run<R>, { group }: Move, reason: string): Effect.E
 const beginTurn = Effect.fnUntraced(function* <R>(run: Run<R>, { members, nodes }: PlannedTurn) {
   const { done, left } = run.request
   const others = members.filter((name) => !nodes.includes(name))
-  const along = others.length === 0 ? "" : `, which may stop ${fewOf(others)} too`
+  const along = others.length === 0 ? "" : `, which may stop ${fewOf(withTenants(run.view, others))} too`
   const past = countTurns(run.request, run.view, done)
   const coming = countTurns(run.request, run.view, left)
-  yield* note(printable(`[${past + 1}/${past + coming}] ${fewOf(nodes)}${along}`))
+  yield* note(printable(`[${past + 1}/${past + coming}] ${fewOf(withTenants(run.view, nodes))}${along}`))
   run.request = { ...run.request, turn: { members, nodes } }
   const [drain, ...alsoDrain] = run.view.nodes.flatMap(({ agent, name }) =>
     members.includes(name) && agent?.isDrainable === true ? [agent.id] : []
@@ -279,7 +283,10 @@ const restartNodes = Effect.fnUntraced(function* <R>(
   const nodes = view.nodes.filter(({ name }) => names.includes(name))
   const inTime = (work: Effect.Effect<void, CliFailure, R>, what: string) =>
     Effect.timeoutOrElse(work, { duration: limit, orElse: () => Effect.fail(timedOut(limit, what)) })
-  if (restartByHost !== undefined) return yield* inTime(restartByHost(nodes), "the replicas have not restarted")
+  if (restartByHost !== undefined) {
+    yield* note(printable(`  restarting ${fewOf(withTenants(view, names))} with the current profile`))
+    return yield* inTime(restartByHost(nodes), "the replicas have not restarted")
+  }
   // The nodes of a host may share one command.
   for (const [line, command] of new Map(
     names.map((name) => commands.get(name) ?? []).map((words) => [shellLine(words), words])

@@ -74,8 +74,8 @@ export const inOrder = (
 }
 
 /** Where an unfinished restart stands. A command that failed or was interrupted may have left its node stopped. */
-export const stoppedAt = (node: string, { started }: RestartProgress): string =>
-  `stopped at ${node}${started?.node === node ? ", which may be down" : ""}; `
+export const stoppedAt = (node: string, { started }: RestartProgress, title: string = node): string =>
+  `stopped at ${title}${started?.node === node ? ", which may be down" : ""}; `
 
 /** Whether another process answers than the one of `runId`. Without an id to compare, the node must have been seen down. */
 export const hasRestarted = (runId: string | undefined, now: RestartNode, wasDown: boolean): boolean =>

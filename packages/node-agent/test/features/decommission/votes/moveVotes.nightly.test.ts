@@ -35,7 +35,7 @@ it.effect("a platform outlives its three first machines, and still takes new one
   Effect.gen(function* () {
     const { powerOff, run, says, start, vote } = yield* platformOf([...three, "n4", "n5"])
     assert.match(yield* run("group create acme"), /^0: /)
-    const isWhole = Effect.delay(says("group show acme", /ready, with 3 of 3/, "n4"), "5 seconds")
+    const isWhole = Effect.delay(says("group show acme", /is ok, with 3 of 3/, "n4"), "5 seconds")
     yield* powerOff("n1")
     yield* vote("n2", "n3", "n4")
     yield* isWhole
@@ -103,7 +103,7 @@ it.effect("the move of a vote does not put off the repair of a group", () =>
     state.down.add(victim)
     yield* start("n4")
     yield* vote(...three.filter((id) => id !== victim), "n4")
-    assert.match(yield* Effect.delay(run("group show acme"), "22 seconds"), /ready, with 3 of 3/)
+    assert.match(yield* Effect.delay(run("group show acme"), "22 seconds"), /is ok, with 3 of 3/)
   }).pipe(quickly)
 )
 

@@ -3,6 +3,7 @@ import { fewOf, type Rule, rule } from "@coterie/election/rules"
 
 import { backupStateOf, failingBackups } from "../../backups/core/backupState.ts"
 import type { Round } from "../../scheduler/core/Round.ts"
+import { type NodeStatus, responds } from "../../state/core/ClusterState.ts"
 import { groupsThat } from "./groupsThat.ts"
 
 const backupOverdue = rule({
@@ -56,6 +57,42 @@ const backupNotCopied = rule({
   }
 })
 
+const hasReplicaOf = (profile: string, { groupReports }: NodeStatus): boolean =>
+  [...groupReports.values()].some(({ replicas }) => replicas.some(({ spec }) => spec?.profile === profile))
+
+/** A node without any replica of a profile may lack that profile on purpose. */
+const lackingBackups = ({ cluster }: Round) => {
+  const nodes = [...cluster.nodes.values()].filter((node) => responds(node) && node.backups?.profiles !== undefined)
+  const all = nodes.flatMap(({ backups, id }) => (backups?.profiles ?? []).map((one) => Object.assign({ id }, one)))
+  return [...Map.groupBy(all, ({ profile }) => profile)].flatMap(([profile, taking]) => {
+    const isCopied = taking.some(({ isCopying }) => isCopying)
+    const idle = nodes.filter((node) => !taking.some(({ id }) => id === node.id) && hasReplicaOf(profile, node))
+    return [
+      { key: "backup.command", verb: "copied", lacking: isCopied ? taking.filter(({ isCopying }) => !isCopying) : [] },
+      { key: "backup", verb: "taken", lacking: idle }
+    ].flatMap(({ key, lacking, verb }) => {
+      const members = lacking.map(({ id }) => id).toSorted()
+      return members.length === 0 ? [] : { members, subject: `replicas.profiles.${profile}.${key}`, profile, verb }
+    })
+  })
+}
+
+const backupsDiffer = rule({
+  code: "replicas.backupsDiffer",
+  level: "note",
+  detect: lackingBackups,
+  summary: ({ members, profile, verb }) =>
+    `backups of the profile ${profile} are not ${verb} on ${fewOf(members)}, although they are on other machines`,
+  remedy: ({ subject }) => `set ${subject} there too, and run coterie reload`,
+  page: {
+    meaning:
+      "A machine takes no backups, or does not copy them elsewhere. A group whose voters all move to such machines loses that protection.",
+    seen: "Its profile lacks `backup` or `backup.command`, which the same profile has on another machine.",
+    remedy:
+      "Add the key, and run `coterie reload` at that agent. Also add it to the file from which `coterie join` writes new machines."
+  }
+})
+
 const backupUnchecked = rule({
   code: "replicas.backupUnchecked",
   level: "note",
@@ -72,4 +109,10 @@ const backupUnchecked = rule({
   }
 })
 
-export const backupRules: ReadonlyArray<Rule<Round>> = [backupOverdue, backupFailing, backupNotCopied, backupUnchecked]
+export const backupRules: ReadonlyArray<Rule<Round>> = [
+  backupOverdue,
+  backupFailing,
+  backupNotCopied,
+  backupsDiffer,
+  backupUnchecked
+]

@@ -65,6 +65,13 @@ export const obstacleOf = (group: CoordinatedGroup): string | undefined => {
   return progress?.kind === "Blocked" || progress?.kind === "Unreadable" ? progress.summary : undefined
 }
 
+/** The state that every command and the web UI show. The last reading may be older than a hold. */
+export const shownState = (group: CoordinatedGroup): GroupRow["state"] => {
+  if (isSuspended(group.registered)) return "unavailable"
+  const state = groupState(group)
+  return state === "ok" && holdOf(group) !== undefined ? "degraded" : state
+}
+
 const groupRow = (group: CoordinatedGroup, round: Round): GroupRow => {
   const { cluster, plan } = round
   const { leader, members, replicas, strays, wanted } = group
@@ -79,7 +86,7 @@ const groupRow = (group: CoordinatedGroup, round: Round): GroupRow => {
     profile: group.registered?.profile,
     port: group.registered?.port,
     ...usageOf(group),
-    state: isSuspended(group.registered) ? "unavailable" : groupState(group),
+    state: shownState(group),
     backup: backupStateOf(group, cluster),
     problem:
       holdOf(group) ??

@@ -170,7 +170,7 @@ const stuck = rule({
   }
 })
 
-const deadAgentVoter = rule({
+export const deadAgentVoter = rule({
   code: "replicas.deadAgentVoter",
   level: "problem",
   explains: [agentDown.code, "agent.missing"],
