@@ -1,7 +1,7 @@
 /** What this page takes from the rebalancer's page. The two are bundled from source, so no package exports any of it. */
 export {
   ask,
-  type Failure,
+  Failure,
   failureOf,
   lastHeaders,
   ownHeaders,

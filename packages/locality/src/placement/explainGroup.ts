@@ -106,9 +106,11 @@ const summarize = (action: LocalityAction, prospect: Prospect): string => {
       : prospect.isEnough && reason._tag !== "preferred"
         ? { target: prospect.best, gainMillis: prospect.gainMillis }
         : undefined
-  return wish?.target === undefined || wish.gainMillis === undefined
-    ? `${prospect.leader === undefined ? "no leader" : `stays at ${prospect.leader}`}: ${causeOf(reason)}`
-    : `would ${gains(wish.gainMillis)} at ${wish.target}; blocked: ${causeOf(reason)}`
+  if (wish?.target === undefined || wish.gainMillis === undefined)
+    return `${prospect.leader === undefined ? "no leader" : `stays at ${prospect.leader}`}: ${causeOf(reason)}`
+  // The prospect is from newer measurements than the decision, and has overtaken its reason.
+  const isOvertaken = reason._tag === "gainTooSmall"
+  return `would ${gains(wish.gainMillis)} at ${wish.target}; ${isOvertaken ? "waiting for the next evaluation" : `blocked: ${causeOf(reason)}`}`
 }
 
 const endOf = Match.typeTags<HandOverOutcome, string>()({

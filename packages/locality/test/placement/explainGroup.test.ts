@@ -71,7 +71,7 @@ const reasons: {
   staleData: [{ _tag: "staleData", links: [{ from: "n1", to: "n2" }] }, `${better} measurements are too old: n1-n2`],
   gainTooSmall: [
     { _tag: "gainTooSmall", best: "n1", gainMillis: 3.24, neededMillis: 12.8 },
-    `${better} n1 would save 3.2 ms; a move needs at least 13 ms`
+    "would gain 236 ms per write at n1; waiting for the next evaluation"
   ],
   preferred: [{ _tag: "preferred" }, `stays at far: it is the most preferred voter that may lead`],
   notPersistent: [

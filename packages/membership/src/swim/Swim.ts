@@ -172,6 +172,8 @@ export class Swim extends Context.Service<
     readonly notices: Stream.Stream<SwimNotice>
     /** Why a member is in its current state. Undefined for an id that is not listed. */
     explain(id: NodeId): Effect.Effect<Explanation | undefined>
+    /** Members that died before this node had heard of them, as before its start. `Membership` does not list them. */
+    readonly earlierDeaths: Effect.Effect<ReadonlyArray<{ readonly id: NodeId; readonly sinceMillis: number }>>
     readonly health: Effect.Effect<SwimHealth>
     /** Alive and suspect members, this node among them. */
     readonly size: Effect.Effect<number>

@@ -4,7 +4,7 @@ import { Effect } from "effect"
 import type { Keyring } from "../keyring/Keyring.ts"
 import { explainDoubt, explainFact } from "./core/table/explain.ts"
 import { pickAlive } from "./core/table/memberTable.ts"
-import { memberView } from "./core/table/view.ts"
+import { earlierDeaths, memberView } from "./core/table/view.ts"
 import { wireLimits } from "./core/wire/limits.ts"
 import type { RoundTrips } from "./roundTrips.ts"
 import { AddressInvalid, BroadcastRefused, NotDead, Swim } from "./Swim.ts"
@@ -28,7 +28,8 @@ export const makeSwimOperations = (
       driver.turn({ _tag: "UpdateSelf", change: { address } })
     }),
     forceLeave: Effect.fn("Swim.forceLeave")(function* (id) {
-      const standing = memberView(state, id)?.standing ?? "unknown"
+      const isEarlier = earlierDeaths(state).some(({ fact }) => fact.id === id)
+      const standing = memberView(state, id)?.standing ?? (isEarlier ? "dead" : "unknown")
       if (standing !== "dead") return yield* new NotDead({ id, state: standing })
       driver.turn({ _tag: "ForceLeave", id })
     }),
@@ -50,6 +51,9 @@ export const makeSwimOperations = (
           suspicion
         }
       })
+    ),
+    earlierDeaths: Effect.sync(() =>
+      earlierDeaths(state).map(({ fact: { id }, sinceMillis }) => ({ id, sinceMillis }))
     ),
     health: Effect.sync(() => ({
       score: state.health.awareness,

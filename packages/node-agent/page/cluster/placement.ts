@@ -43,6 +43,20 @@ export const usePlacementOf = (): ((group: Group) => Placement) => {
 /** People know a replica by its node. No agent watches a platform's learner yet, but its id begins with its node. */
 export const nameOf = ({ agents, id }: Replica): string => agents[0] ?? id.replace(/\.[\da-f]{8}$/, "")
 
+/** The node of a group's replica. */
+export const nameIn = ({ replicas }: Group, id: string): string => {
+  const replica = replicas.find((one) => one.id === id)
+  return replica === undefined ? id : nameOf(replica)
+}
+
+/** A sentence of the agents, with nodes in place of the replicas' ids. An id may be a number, so figures are spared. */
+export const withNames = (text: string, group: Group): string => {
+  const ids = group.replicas.map(({ id }) => id.replaceAll(/\W/g, "\\$&")).toSorted((a, b) => b.length - a.length)
+  if (ids.length === 0) return text
+  const pattern = `(?<![\\w.]|needs )(?:${ids.join("|")})(?!\\.?\\w| (?:ms|s|min|h|are|evaluations)\\b)`
+  return text.replaceAll(new RegExp(pattern, "g"), (id) => nameIn(group, id))
+}
+
 /** How many groups each node leads. */
 export const leadersByNode = (
   groups: ReadonlyArray<Group>

@@ -5,10 +5,11 @@ import { groupPhrase } from "../../src/core/groupPhrase.ts"
 import type { NodeDrainReport, Workload } from "../../src/features/drain/responses.ts"
 import type { GroupTransferReport } from "../../src/features/groups/responses.ts"
 import type { BalanceReport } from "../../src/features/rebalancer/responses.ts"
-import { leaderOf, nameOf } from "../cluster/placement.ts"
+import { leaderOf, nameIn, nameOf } from "../cluster/placement.ts"
 import { drainPath, type Group, type Replica, useStore } from "../cluster/readings.ts"
 import { ask, counted, duration, millis, Note, sentence, sum, whole } from "../kit.ts"
 import type { Change, Outcome, Send } from "./Confirm.tsx"
+import { askPin, LostPin, requirePin } from "./pins.tsx"
 
 /** Sends one request, whose success needs no reading. */
 const simply =
@@ -26,7 +27,8 @@ export const handOver = (group: Group, to: Replica, agentsAct: boolean): Change 
   title: `Hand ${groupPhrase(group.group, "leadership")} over to node ${nameOf(to)}`,
   verb: "Hand over",
   ...(agentsAct && { choice: { label: "Afterwards", values: [unpinned, pinned] } }),
-  preview: (chosen) => {
+  preview: async (chosen) => {
+    const pin = await askPin(group.group)
     const leader = leaderOf(group)
     const stay = chosen === pinned
     const now = leader?.writeMs
@@ -38,6 +40,7 @@ export const handOver = (group: Group, to: Replica, agentsAct: boolean): Change 
             Node {nameOf(to)} takes over{leader && ` from node ${nameOf(leader)}`}. Writes pause until it leads.
           </p>
           <LeaderChanged shown={group} />
+          <LostPin group={group} before={pin} after={stay ? to.id : undefined} />
           {now !== undefined && then !== undefined && (
             <Note tone={then > 1.25 * now + 5 ? "warn" : "info"}>
               A write is expected to take {millis(then)}
@@ -48,6 +51,7 @@ export const handOver = (group: Group, to: Replica, agentsAct: boolean): Change 
       ),
       command: ["leader", group.group, "--transfer", to.id, ...(stay ? ["--stay"] : [])],
       carryOut: async (send) => {
+        await requirePin(group, pin)
         const path = `v1/groups/${encodeURIComponent(group.group)}/transfer`
         return describeTransfer(group, await send("POST", path, { to: to.id, ...(stay && { stay }) }))
       }
@@ -59,38 +63,57 @@ export const handOver = (group: Group, to: Replica, agentsAct: boolean): Change 
 export const pinInPlace = (group: Group, leader: Replica): Change => ({
   title: `Pin ${groupPhrase(group.group, "the leader")} to node ${nameOf(leader)}`,
   verb: "Pin",
-  preview: () => ({
-    effects: (
-      <>
-        <p>The agents keep the leader on node {nameOf(leader)}, and bring it back there after a failover.</p>
-        <LeaderChanged shown={group} />
-      </>
-    ),
-    command: ["pin", "group", group.group, leader.id],
-    carryOut: async (send) => {
-      const path = `v1/groups/${encodeURIComponent(group.group)}/transfer`
-      const report: GroupTransferReport = await send("POST", path, { to: leader.id, stay: true })
-      return report.stays === true
-        ? { tone: "good", text: `The leader of ${groupPhrase(group.group)} is pinned to node ${nameOf(leader)}.` }
-        : describeTransfer(group, report)
+  preview: async () => {
+    const pin = await askPin(group.group)
+    return {
+      effects: (
+        <>
+          <p>The agents keep the leader on node {nameOf(leader)}, and bring it back there after a failover.</p>
+          <LeaderChanged shown={group} />
+          <LostPin group={group} before={pin} after={leader.id} />
+        </>
+      ),
+      command: ["pin", "group", group.group, leader.id],
+      carryOut: async (send) => {
+        await requirePin(group, pin)
+        const path = `v1/groups/${encodeURIComponent(group.group)}/transfer`
+        const report: GroupTransferReport = await send("POST", path, { to: leader.id, stay: true })
+        return report.stays === true
+          ? {
+              tone: "good",
+              text: `The leader of ${groupPhrase(group.group)} is pinned to node ${nameOf(leader)}.${lostPin(group, report)}`
+            }
+          : describeTransfer(group, report)
+      }
     }
-  })
+  }
 })
 
 /** Removes the pin of a group's leader. */
-export const unpinGroup = (group: string): Change => ({
-  title: `Unpin ${groupPhrase(group, "the leader")}`,
+export const unpinGroup = (group: Group): Change => ({
+  title: `Unpin ${groupPhrase(group.group, "the leader")}`,
   verb: "Unpin",
-  preview: () => ({
-    effects: <p>The agents may move the leader to a better place again.</p>,
-    command: ["unpin", "group", group],
-    carryOut: simply(
-      `The leader of ${groupPhrase(group)} is no longer pinned.`,
-      "DELETE",
-      `v1/groups/${encodeURIComponent(group)}/pin`
-    )
-  })
+  preview: async () => {
+    const pin = await askPin(group.group)
+    return {
+      effects: (
+        <p>
+          {pin !== undefined && `The leader is pinned to node ${nameIn(group, pin)}. `}
+          The agents may then move it to a better place again.
+        </p>
+      ),
+      command: ["unpin", "group", group.group],
+      carryOut: async (send) => {
+        await requirePin(group, pin)
+        await send("DELETE", `v1/groups/${encodeURIComponent(group.group)}/pin`)
+        return { tone: "good", text: `The leader of ${groupPhrase(group.group)} is no longer pinned.` }
+      }
+    }
+  }
 })
+
+const lostPin = (group: Group, report: GroupTransferReport): string =>
+  report.unpinned === undefined ? "" : ` The pin to node ${nameIn(group, report.unpinned)} is removed.`
 
 const LeaderChanged = ({ shown }: { readonly shown: Group }) => {
   const current = useStore().data?.groups.find(({ group }) => group === shown.group) ?? shown
@@ -103,8 +126,9 @@ const LeaderChanged = ({ shown }: { readonly shown: Group }) => {
   )
 }
 
-const describeTransfer = ({ group, replicas }: Group, { leader, next, outcome, to }: GroupTransferReport): Outcome => {
-  const named = (id = "no node") => replicas.filter((replica) => replica.id === id).map(nameOf)[0] ?? id
+const describeTransfer = (shown: Group, report: GroupTransferReport): Outcome => {
+  const { group, leader, next, outcome, to } = report
+  const named = (id = "no node") => nameIn(shown, id)
   if (outcome === "unknown")
     return {
       tone: "warn",
@@ -113,7 +137,10 @@ const describeTransfer = ({ group, replicas }: Group, { leader, next, outcome, t
   if (outcome !== "moved")
     return { tone: "warn", text: `${named(leader)} leads ${groupPhrase(group)} instead of ${named(to)}.` }
   const later = next === undefined ? "" : ` ${named(next.leader)} takes over again in ${duration(next.inMs)}.`
-  return { tone: "good", text: `Node ${named(leader)} now leads ${groupPhrase(group)}.${later}` }
+  return {
+    tone: "good",
+    text: `Node ${named(leader)} now leads ${groupPhrase(group)}.${lostPin(shown, report)}${later}`
+  }
 }
 
 /**

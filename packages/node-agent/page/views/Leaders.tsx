@@ -2,7 +2,7 @@
 import { useRef, useState } from "preact/hooks"
 
 import { sizeOf } from "../../src/core/shortBytes.ts"
-import { mayLead, nameOf, type Placement, usePlacementOf } from "../cluster/placement.ts"
+import { mayLead, nameOf, type Placement, usePlacementOf, withNames } from "../cluster/placement.ts"
 import {
   type Group,
   type Replica,
@@ -171,7 +171,7 @@ interface PlacedProps {
 }
 
 const PinButton = ({ group, placement: { leader, pinned } }: PlacedProps) => {
-  if (pinned !== undefined) return <Propose change={unpinGroup(group.group)}>Unpin</Propose>
+  if (pinned !== undefined) return <Propose change={unpinGroup(group)}>Unpin</Propose>
   return leader !== undefined && mayLead(leader) ? (
     <Propose change={pinInPlace(group, leader)}>Pin the leader</Propose>
   ) : null
@@ -187,7 +187,7 @@ const Why = ({ group, placement: { pinned } }: PlacedProps) => {
     <p class="foot">
       <strong>Placement:</strong>
       {pinned !== undefined && ` an operator pinned the leader to node ${replica ? nameOf(replica) : pinned}.`}
-      {why && ` ${sentence(why.summary)}`}
+      {why && ` ${sentence(withNames(why.summary, group))}`}
       {why && why.decidedAgoMillis > 10_000 && ` Decided ${duration(why.decidedAgoMillis)} ago.`}
     </p>
   )

@@ -1,10 +1,12 @@
 /** Every node: its zone, its state and why, and what it carries. */
 import { useState } from "preact/hooks"
 
+import type { NodeDrainReport } from "../../src/features/drain/responses.ts"
 import type { MemberReport } from "../../src/features/members/responses.ts"
 import { leadersByNode } from "../cluster/placement.ts"
 import {
   ageIfStale,
+  drainPath,
   type Status,
   useMembers,
   useReplicas,
@@ -20,12 +22,15 @@ import {
   type Column,
   counted,
   duration,
+  isStale,
   millis,
   Name,
   type Reading,
   State,
   Table,
+  tick,
   type Tone,
+  useReading,
   whole
 } from "../kit.ts"
 import { drain, handOverAgents, undrain } from "../steering/changes.tsx"
@@ -73,7 +78,7 @@ export const Nodes = ({ status }: { readonly status: Status }) => {
         rows={isNarrowed ? unwell : members}
         pageSize={pageSize}
         keyOf={({ id }) => id}
-        textOf={({ id, state, zone = "" }) => `${id} ${zone} ${state} ${drained.has(id) ? "drained" : ""}`}
+        textOf={({ id, state, zone = "" }) => `${id} ${zone} ${state} ${drained.has(id) ? "drained draining" : ""}`}
         columns={[
           { title: "Node", cell: nameCell },
           { title: "Zone", when: zones > 0, kind: "minor", cell: ({ zone = "" }) => <Name>{zone}</Name> },
@@ -156,13 +161,14 @@ const Flags = ({
   const isHere = ({ agents }: { readonly agents: ReadonlyArray<string> }) => agents.includes(id)
   const replicas = groups.flatMap((group) => group.replicas.filter(isHere))
   const servers = [...replicas, ...(valkey?.shards.flatMap((shard) => shard.servers.filter(isHere)) ?? [])]
+  const reading = useReading<NodeDrainReport>(isDrained ? drainPath(id) : undefined, 2000)
+  // An operator may switch a drained node off, so that word needs a current reading which shows nothing there.
+  const isEmpty = reading.data?.decided === true && reading.data.holds.length === 0 && !isStale(reading, tick.value)
   const stillLeads = replicas.some(({ role }) => role === "leader")
   return (
     <>
       {servers.some(({ answers }) => answers === false) && <Badge tone="bad">{engine} does not answer</Badge>}
-      {(isDrained || draining === true) && (
-        <Badge tone="info">{isDrained && !stillLeads ? "drained" : "draining"}</Badge>
-      )}
+      {(isDrained || draining === true) && <Badge tone="info">{isEmpty && !stillLeads ? "drained" : "draining"}</Badge>}
       {(isDrained || draining === true) && stillLeads && <Badge tone="warn">leads</Badge>}
       {state === "alive" && reach === "unreachable" && <Badge tone="warn">unreachable</Badge>}
     </>

@@ -55,7 +55,9 @@ export const Operations = ({ status }: { readonly status: Status }) => {
       {drained.slice(0, drainsShown).map((node) => (
         <Drain key={node} node={node} />
       ))}
-      {drained.length > drainsShown && <Empty>Also drained: {drained.slice(drainsShown).join(", ")}.</Empty>}
+      {drained.length > drainsShown && (
+        <Empty>Also draining or drained: {drained.slice(drainsShown).join(", ")}.</Empty>
+      )}
       {drained.length + operations.length === 0 && !hasRun && (
         <Card title="Operations">
           <Empty>Nothing is under way. Drains, replacements and moves of slots appear here.</Empty>

@@ -3,7 +3,7 @@ import { useState } from "preact/hooks"
 
 import { describeHealth, isNotable } from "../../src/features/replicas/model/core/replicaHealth.ts"
 import type { ReplicasReport } from "../../src/features/replicas/model/responses.ts"
-import { useReplicas } from "../cluster/readings.ts"
+import { ageIfStale, useReplicas } from "../cluster/readings.ts"
 import {
   Badge,
   byName,
@@ -246,6 +246,7 @@ const routeOf = ({ from, to }: Route) =>
 
 const Progress = ({ isAdvice, row }: { readonly row: Row; readonly isAdvice: boolean }) => {
   const { move, planned, problem, state } = row
+  const isOld = ageIfStale(useReplicas()) !== undefined
   const details = [
     problem,
     ...row.replicas.map(({ kept }) => kept),
@@ -255,7 +256,10 @@ const Progress = ({ isAdvice, row }: { readonly row: Row; readonly isAdvice: boo
   ]
   return (
     <>
-      <State tone={groupTones[state]}>{move === undefined ? state : routeOf(move)}</State>{" "}
+      <State tone={isOld ? "idle" : groupTones[state]}>
+        {isOld && "was "}
+        {move === undefined ? state : routeOf(move)}
+      </State>{" "}
       <span class="why labels">{details.filter(Boolean).join(" · ")}</span>
       <div class="on-phone">
         <NamedChips row={row} replicas={row.replicas} />

@@ -19,12 +19,29 @@ it.skipIf(!hasBrowser)(
     await sees(leader, "an operator pinned the leader to node echo")
     await sees(page, "The cluster is healthy")
     await assertAccessible(page)
+    await click(page, "Make leader: alpha")
+    await sees(page.getByRole("dialog"), "The leader is pinned to node echo. This removes that pin.")
+    await click(page, "Cancel")
     await click(leader, "Unpin")
     await confirm(page, "Unpin")
     await sees(page, "is far away")
 
+    // Another operator pins the leader elsewhere while the dialog is open.
+    await click(leader, "Pin the leader")
+    await sees(page.getByRole("dialog"), "coterie pin group demo echo")
+    assert.include(await run(["leader", "demo", "--transfer", "bravo", "--stay", "--endpoint", dev.urls[0]]), {
+      code: 0
+    })
+    await click(page.getByRole("dialog"), "Pin")
+    await sees(page.getByRole("dialog"), /Nothing was changed, because group demo has been pinned to node bravo since/)
+    await click(page, "Check again")
+    await sees(page.getByRole("dialog"), "The leader is pinned to node bravo. This replaces that pin.")
+    await click(page, "Cancel")
+    await sees(leader, "an operator pinned the leader to node bravo")
+
     await click(page, "Make leader: alpha")
     await confirm(page, "Hand over")
+    await sees(page, "The pin to node bravo is removed.")
     await page.getByRole("button", { name: "Make leader: alpha" }).waitFor({ state: "detached" })
     assert.strictEqual(await page.evaluate("document.activeElement.ariaLabel"), "replicas of demo")
 

@@ -139,7 +139,7 @@ describe.skipIf(!hasBrowser)("the card of replicas", () => {
     )
     await sees(page, /3 etcd groups \d+ s ago/)
     await sees(card(page, "Replicas"), /This is \d+ s old: no leader/)
-    await sees(card(page, "Replicas"), "t2")
+    assert.strictEqual((await cellsOf(card(page, "Replicas"), "t2")).at(-1), "was ok")
     await sees(card(page, "Nodes").getByRole("columnheader"), /\d+ s ago/)
     await page.reload()
     await sees(card(page, "Replicas"), "Not available: no leader")
@@ -166,6 +166,20 @@ describe.skipIf(!hasBrowser)("the card of replicas", () => {
     await sees(page, "Could not check what this would do: the connection failed. Nothing was changed.")
   })
 
+  it("calls a node drained only while a current reading shows nothing on it", async () => {
+    const page = await openWith(platformOf(0, 3))
+    const status = await page.evaluate(`fetch("v1/status").then((response) => response.json())`)
+    const report = { decided: true, holds: [{ kind: "replicas", name: "2 replicas", count: 2 }] }
+    await page.route("**/drain", (route) => route.fulfill({ json: report }))
+    await page.route("**/v1/status", (route) => route.fulfill({ json: { ...status, decided: { drained: ["n1"] } } }))
+    await page.waitForResponse("**/drain")
+    await sees(card(page, "Nodes"), /^draining$/)
+    report.holds = []
+    await sees(card(page, "Nodes"), /^drained$/)
+    await page.route("**/drain", (route) => route.abort())
+    await sees(card(page, "Nodes"), /^draining$/)
+  })
+
   it("calls a leader far only if the agents would move it", async () => {
     const report = platformOf(1, 4)
     const page = await openWith(report)
@@ -173,7 +187,12 @@ describe.skipIf(!hasBrowser)("the card of replicas", () => {
     const [leader, best] = report.groups[0].replicas.map(({ name }) => name)
     for (const replica of store.groups[0].replicas) replica.writeMs = replica.id === leader ? 12 : 7
     const before = { leader, best, leaderMillis: 12, bestMillis: 7 }
-    const explanation = { leader, gainMillis: 5, neededMillis: 83, summary: "a move needs at least 83 ms" }
+    const explanation = {
+      leader,
+      gainMillis: 5,
+      neededMillis: 83,
+      summary: `stays at ${leader}: ${best} would save 5 ms; a move needs at least 83 ms`
+    }
     const status = await page.evaluate(`fetch("v1/status").then((response) => response.json())`)
     const answers = {
       store,
@@ -184,7 +203,7 @@ describe.skipIf(!hasBrowser)("the card of replicas", () => {
     for (const [path, json] of Object.entries(answers))
       await page.route(`**/v1/${path}`, (route) => route.fulfill({ json }))
     await page.reload()
-    await sees(page, "a move needs at least 83 ms")
+    await sees(page, /tays at n0: n1 would save 5 ms; a move needs at least 83 ms/)
     await sees(page, "The cluster is healthy")
     assert.notInclude(await page.locator("main").innerText(), "far away")
     before.target = best

@@ -53,7 +53,7 @@ const diagnoseAgents = Effect.fnUntraced(function* (view: ClusterView, reports: 
   return checkAgents(view, {
     self: (yield* Membership).self,
     readings: reports.map(({ reading }) => reading),
-    noLeader: yield* missingLeader(view.gone),
+    noLeader: yield* missingLeader(view.gone.filter(({ isInDoubt }) => isInDoubt !== true)),
     isHosted: (yield* OpenEngines).all.some((engine) => engine.isHosted()),
     retired: yield* status.retiredMembers,
     muted: reports.flatMap(({ diagnosis }) => diagnosis.muted)

@@ -83,6 +83,8 @@ export const GroupTransferReport = Schema.Struct({
   term: Schema.optional(Schema.Finite),
   /** The agents pin the leader there until the next manual transfer. */
   stays: Schema.optional(Schema.Boolean),
+  /** The replica whose pin this transfer has removed or replaced. */
+  unpinned: Schema.optional(Schema.String),
   /** Who takes over again, as the agents prefer that place, and how soon at the earliest. */
   next: Schema.optional(Schema.Struct({ leader: Schema.String, inMs: Schema.Finite })),
   /** What else the operator should know. */

@@ -4,7 +4,8 @@ import { join } from "node:path"
 import {
   type Heartbeats,
   makeOwnKeyring,
-  type Membership,
+  type Member,
+  Membership,
   type PeerCalls,
   Swim,
   SwimHeartbeats,
@@ -56,8 +57,23 @@ export const buildSwim = Effect.fnUntraced(function* (
   const swim = Context.get(services, Swim)
   const keyring =
     kept === undefined || swim.keyring === undefined ? undefined : yield* makeOwnKeyring(swim.keyring, kept)
-  return { services, swim, keyring }
+  return { services: Context.add(services, Membership, withEarlierDeaths(services)), swim, keyring }
 })
+
+/** Otherwise an agent that has restarted would call a cluster healthy in which the others miss a member. */
+const withEarlierDeaths = (services: Context.Context<Membership | Swim>): Membership["Service"] => {
+  const membership = Context.get(services, Membership)
+  const members = Effect.zipWith(membership.members, Context.get(services, Swim).earlierDeaths, (listed, deaths) =>
+    deaths.length === 0
+      ? listed
+      : deaths
+          .filter(({ id }) => !listed.some((member) => member.id === id))
+          .map(({ id, sinceMillis }): Member => ({ id, address: undefined, state: "dead", sinceMillis, metadata: {} }))
+          .concat(listed)
+          .toSorted((one, other) => (one.id < other.id ? -1 : 1))
+  )
+  return { ...membership, members }
+}
 
 const openTransport = (config: RuntimeConfig) =>
   UdpTransport.layer({ ...config.peer.listen, advertise: ownAddress(config) }).pipe(

@@ -1,5 +1,5 @@
 import type { Election } from "@coterie/election"
-import { monotonicMillis } from "@coterie/membership"
+import { Membership, monotonicMillis } from "@coterie/membership"
 import { Duration, Effect, Stream } from "effect"
 
 import { electsByStore, hasVote } from "../../config/voters.ts"
@@ -32,12 +32,17 @@ export const missingLeader = Effect.fnUntraced(function* (gone: ReadonlyArray<{ 
     leaseMillis: Duration.toMillis(config.election.lease),
     heartbeatMillis: Duration.toMillis(config.membership.interval)
   })
-  if (present && (yield* leaderlessMillis) <= patienceMillis) return undefined
+  // Around an election, the count of voters that were heard lately may fall although a majority is running.
+  const running = (yield* (yield* Membership).members).filter(
+    ({ id, state }) => state === "alive" && hasVote(config, id)
+  )
+  const isMajorityRunning = !electsByStore(config) && running.length >= needed
+  if ((present || isMajorityRunning) && (yield* leaderlessMillis) <= patienceMillis) return undefined
   return {
     alive,
     needed,
     electsByStore: electsByStore(config),
-    missing: gone.map(({ id }) => id).filter((id) => hasVote(config, id)),
+    missing: isMajorityRunning ? [] : gone.map(({ id }) => id).filter((id) => hasVote(config, id)),
     isRecoverable: agents.canChange
   } satisfies NoLeader
 })

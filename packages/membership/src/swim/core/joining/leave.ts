@@ -63,7 +63,7 @@ export const forceLeave = (turn: Turn, id: string): void => {
   const { self, table } = turn.state
   const slot = slotOf(table, id)
   const fact = slot === undefined ? undefined : table.troubles.get(slot)?.fact
-  if (slot === undefined || fact === undefined || reportedAs(table, slot) !== "dead") return
+  if (slot === undefined || fact === undefined || (reportedAs(table, slot) ?? fact.kind) !== "dead") return
   const { generation, incarnation, instance } = fact
   merge(
     turn,

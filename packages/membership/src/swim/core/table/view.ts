@@ -3,7 +3,7 @@ import type { SwimState } from "../swimState.ts"
 import { heldSlots } from "../sync/syncEntries.ts"
 import type { MemberStanding } from "./memberKey.ts"
 import type { MemberFact, MemberRecord } from "./memberRecord.ts"
-import { recordAt, reportedAs, slotOf } from "./memberTable.ts"
+import { recordAt, reportedAs, slotOf, type Trouble, troubleReportedAs } from "./memberTable.ts"
 
 /** A member as this node reports it to the application. */
 export interface MemberView {
@@ -24,6 +24,10 @@ export const memberView = (state: Pick<SwimState, "table">, id: string): MemberV
 /** All reported members, this node included, in no particular order. */
 export const memberViews = (state: Pick<SwimState, "table">): ReadonlyArray<MemberView> =>
   Array.from(heldSlots(state.table)).flatMap((slot) => viewAt(state, slot) ?? [])
+
+/** The members whose death this node has heard of without ever having known them. The application gets no event. */
+export const earlierDeaths = ({ table }: Pick<SwimState, "table">): ReadonlyArray<Trouble> =>
+  [...table.troubles.values()].filter((trouble) => trouble.fact.kind === "dead" && !troubleReportedAs(trouble))
 
 const viewAt = ({ table }: Pick<SwimState, "table">, slot: number): MemberView | undefined => {
   const standing = reportedAs(table, slot)

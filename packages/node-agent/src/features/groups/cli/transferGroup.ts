@@ -75,9 +75,11 @@ export const describeGroupTransfer = ({
   note,
   outcome,
   stays,
-  term
+  term,
+  unpinned
 }: GroupTransferReport): ReadonlyArray<string> => [
   ...fieldLines({ group, leader, term: term === undefined ? undefined : String(term) }),
+  ...(unpinned === undefined ? [] : [`the pin to ${unpinned} is removed`]),
   ...(stays === true ? [`${leader} stays the leader until the next manual transfer`] : []),
   ...(next === undefined
     ? []

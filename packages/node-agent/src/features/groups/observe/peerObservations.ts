@@ -99,11 +99,16 @@ export const goneAgents = Effect.fnUntraced(function* (
       ? [{ id, address, state, replicas: places.get(id) ?? [] }]
       : []
   )
-  const { silent } = yield* gather(
+  const { answers, silent } = yield* gather(
     gone.slice(0, nonMembersMax).map(({ id }) => id),
     (agent) => observationCall.call(calls, agent, null, { timeout: nonMemberTimeout })
   )
-  return gone.map((agent): GoneAgent => withFailure(agent, silent.find((one) => one.agent === agent.id)?.error))
+  return gone.map((agent): GoneAgent =>
+    // It has returned, and membership has not heard of that yet.
+    answers.some((one) => one.agent === agent.id)
+      ? Object.assign(agent, { isInDoubt: true })
+      : withFailure(agent, silent.find((one) => one.agent === agent.id)?.error)
+  )
 })
 
 /** An agent refuses calls for these reasons while it starts or stops. They say nothing about its keys. */

@@ -15,7 +15,7 @@ import { groupPhrase } from "../../../core/groupPhrase.ts"
 import type { GroupView } from "../../../engines/groups/core/groupView.ts"
 import { engineTimeout, silence } from "../../../engines/groups/readGroups.ts"
 import { EventLog } from "../../../runtime/events/EventLog.ts"
-import { pinOf } from "../../drain/core/pins.ts"
+import { pinnedReplica, pinOf } from "../../drain/core/pins.ts"
 import { decide } from "../../drain/decide.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import { findTarget, type Neighbour } from "../core/target.ts"
@@ -115,8 +115,8 @@ const askEngine = Effect.fnUntraced(function* (
   if (stay) yield* requirePins
   const outcome = yield* Effect.result(transferHere(engine, move))
   if (Result.isSuccess(outcome)) {
-    if (outcome.success.outcome === "moved") yield* pinLeader(group, stay ? to : undefined)
-    return jsonAnswer(outcome.success, 202)
+    const unpinned = outcome.success.outcome === "moved" ? yield* pinLeader(group, stay ? to : undefined) : undefined
+    return jsonAnswer({ ...outcome.success, ...(unpinned !== undefined && { unpinned }) }, 202)
   }
   const { reason } = outcome.failure
   return reason._tag === "NotLeader" && view !== undefined
@@ -129,12 +129,13 @@ const requirePins = Overrides.use(({ required }) =>
   Effect.mapError(required, (detail) => new MutationRefused({ detail: `the leader cannot be pinned: ${detail}` }))
 )
 
-/** Pins the group to this replica; without a replica, unpins it. */
+/** Pins the group to this replica; without a replica, unpins it. Returns the replica that has lost its pin. */
 const pinLeader = Effect.fnUntraced(function* (group: string, replica: string | undefined) {
   const pin = pinOf(group)
-  if (replica !== undefined) return void (yield* decide({ _tag: "pin", ...pin, node: replica }))
-  const isPinned = (yield* (yield* Overrides).current).pins.some(({ space }) => space === pin.space)
-  if (isPinned) yield* decide({ _tag: "unpin", ...pin })
+  const before = pinnedReplica((yield* (yield* Overrides).current).pins, group)
+  if (replica !== undefined) yield* decide({ _tag: "pin", ...pin, node: replica })
+  else if (before !== undefined) yield* decide({ _tag: "unpin", ...pin })
+  return before === replica ? undefined : before
 })
 
 /**

@@ -2,20 +2,23 @@
  * Any agent can query the coordinator through these calls. The coordinator responds from its last round, without
  * reading an engine.
  */
-import { askLeader, NoLeader } from "@coterie/election"
+import { askLeader, type Finding, NoLeader } from "@coterie/election"
 import { applyRules } from "@coterie/election/rules"
-import { type Membership, monotonicMillis, type PeerCall, PeerCalls } from "@coterie/membership"
+import { type Member, Membership, monotonicMillis, type PeerCall, PeerCalls } from "@coterie/membership"
 import { Effect, Schedule, Schema } from "effect"
 
 import { LeaderUnavailable, type MutationRefused } from "../../../api/problems.ts"
 import type { EngineHealth } from "../../../engines/EngineHealth.ts"
+import type { PeerNetwork } from "../../../peers/PeerNetwork.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
+import { missingLeader } from "../../../runtime/election/missingLeader.ts"
 import type { EventLog } from "../../../runtime/events/EventLog.ts"
 import { causesIn } from "../findings/core/causes.ts"
 import { explainGroup } from "../findings/core/explainGroup.ts"
+import { machineDown } from "../findings/core/machineDown.ts"
 import { overviewOf } from "../findings/core/overview.ts"
 import { replicasOn } from "../findings/core/replicasOn.ts"
-import { replicasRules } from "../findings/core/rules.ts"
+import { deadAgentVoter, replicasRules } from "../findings/core/rules.ts"
 import { showGroup } from "../findings/showGroup.ts"
 import {
   clearMarkCall,
@@ -56,6 +59,11 @@ export const askCoordinator = Effect.fnUntraced(function* (
   const services = yield* Effect.context<EngineHealth | EventLog | Membership>()
   const calls = yield* PeerCalls
   const { election } = yield* AgentElection
+  const { members } = yield* Membership
+  const isElecting = Effect.provideContext(
+    Effect.map(missingLeader([]), (missing) => missing === undefined),
+    yield* Effect.context<AgentElection | Membership | PeerNetwork>()
+  )
   const round = Effect.flatMap(monotonicMillis, (now) => {
     const state = latest()
     return typeof state === "string"
@@ -72,13 +80,19 @@ export const askCoordinator = Effect.fnUntraced(function* (
     return (request: Request): Effect.Effect<Reply, Failure | LeaderUnavailable> =>
       ask === undefined
         ? here(request)
-        : Effect.mapError(ask(request), (error) => (isNoLeader(error) ? withAdvice(error, call) : error))
+        : ask(request).pipe(
+            Effect.catch((error) =>
+              Effect.flatMap(isElecting, (isOrdinary) =>
+                Effect.fail(isNoLeader(error) ? withAdvice(error, call, isOrdinary) : error)
+              )
+            )
+          )
   })
   const changing = <A, E>(change: Effect.Effect<A, E, EngineHealth | EventLog | Membership>) =>
     Effect.provideContext(change, services)
   return {
     overview: yield* serve(overviewCall, (last) => Effect.succeed(overviewOf(last))),
-    status: yield* serve(statusCall, (last) => Effect.succeed(statusOf(last))),
+    status: yield* serve(statusCall, (last) => Effect.map(members, (all) => statusOf(last, all))),
     why: yield* serve(whyCall, (last, name) => {
       const group = last.cluster.groups.get(name)
       return group === undefined ? Effect.fail(noSuchGroup(name)) : Effect.succeed(explainGroup(group, last))
@@ -114,8 +128,10 @@ const advice =
   "try again; if that lasts, coterie status says what to start, or whether to run coterie recover-quorum first"
 
 /** A status needs no advice, because its finding about the agents' election has the remedy. */
-const withAdvice = ({ detail }: NoLeader, call: object) =>
-  new LeaderUnavailable({ detail: call === statusCall ? detail : `${detail}; ${advice}` })
+const withAdvice = ({ detail }: NoLeader, call: object, isOrdinary: boolean) =>
+  new LeaderUnavailable({
+    detail: call === statusCall ? detail : `${detail}; ${isOrdinary ? "try again in a few seconds" : advice}`
+  })
 
 const isNoLeader = Schema.is(NoLeader)
 /**
@@ -152,11 +168,17 @@ const askAcrossFailover: typeof askBriefly = (peerCall, options) => {
     first(request).pipe(Effect.catch((error) => (isTransient(error) ? again(request) : Effect.fail(error))))
 }
 
-const statusOf = (round: Round) => ({
-  summary: summaryOf(round),
-  findings: applyRules(replicasRules, round),
-  causes: causesIn(round)
-})
+/** An agent may have returned since the last round, and nobody should then be told to start it. */
+const statusOf = (round: Round, members: ReadonlyArray<Member>) => {
+  const holds = ({ code, subject }: Finding) =>
+    ![machineDown.code, deadAgentVoter.code].includes(code) ||
+    !members.some(({ id, state }) => id === subject && state === "alive")
+  return {
+    summary: summaryOf(round),
+    findings: applyRules(replicasRules, round).filter(holds),
+    causes: causesIn(round).filter(holds)
+  }
+}
 
 const summaryOf = (round: Round): typeof ReplicasSummary.Type => {
   const { cluster, plan, policy } = round
