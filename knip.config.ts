@@ -64,7 +64,8 @@ export default {
         "src/platform/platformProcess.ts",
         "src/shards/{effectRunner,shardHost}.ts"
       ],
-      ignoreDependencies: ["@nestjs/common", "@nestjs/core", "@nestjs/schedule", "node-cron"],
+      // The agent's sources are loaded by their paths, and the others by the guide's recipes.
+      ignoreDependencies: ["@coterie/node-agent", "@nestjs/common", "@nestjs/core", "@nestjs/schedule", "node-cron"],
       ignoreBinaries: ["mount"],
       project: ["**/*.ts"]
     },

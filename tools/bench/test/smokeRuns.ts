@@ -25,9 +25,9 @@ export const smokeRuns = {
   membership: ["--scenario kill-fast --nodes 4 --rounds 1", /^\| kill-fast.*\d s/m, []],
   platform: ["--groups 1 --seconds 1 --idle", /^\| rest, 1 s .*\d MB/m, ["etcd"]],
   scale: [
-    "--scenario shards --scenario groups --scenario planner --scenario members --scenario member-cores --nodes 10 --seconds 1",
+    "--scenario shards --scenario groups --scenario nats --scenario planner --scenario members --scenario member-cores --nodes 10 --seconds 1",
     /^member-cores: [^]*\d ms/m,
-    []
+    ["nats"]
   ],
   shards: ["--rounds 1 --scenario stop", /^\| SIGTERM +\| Effect Cluster +\| 64 +\| [\d.]+ s/m, ["postgres"]]
 }

@@ -23,10 +23,6 @@ export const fullnessOf = ({ dimensions, nodes, shards }: ClusterSnapshot): Read
   )
 }
 
-/** The fullest node's ratio in any dimension. */
-export const fullestOf = (snapshot: ClusterSnapshot): number =>
-  fullnessOf(snapshot).reduce((most, ratios) => Math.max(most, ...ratios), 0)
-
 /** The snapshot with the moves done; the input is not changed. */
 export const carryOut = (snapshot: ClusterSnapshot, moves: ReadonlyArray<ShardMove>): ClusterSnapshot => {
   const { copies } = snapshot.shards
