@@ -61,9 +61,14 @@ export interface BackupLogin {
 /** The data with which a group begins. The engine may change or move it. */
 export type FoundingData =
   | { readonly _tag: "empty" }
-  | { readonly _tag: "backup"; readonly file: string; readonly login?: BackupLogin | undefined }
+  | ({ readonly _tag: "backup"; readonly file: string; readonly login?: BackupLogin | undefined } & Succession)
   /** `copy` stops the survivor, and copies its data to that directory. */
-  | { readonly _tag: "survivor"; copy(directory: string): Effect.Effect<void, string> }
+  | ({ readonly _tag: "survivor"; copy(directory: string): Effect.Effect<void, string> } & Succession)
+
+interface Succession {
+  /** The URLs of the replicas that the new one replaces. They may be down. */
+  readonly predecessors: ReadonlyArray<string>
+}
 
 /** Which of an engine's releases may run together. */
 export interface EngineVersions {

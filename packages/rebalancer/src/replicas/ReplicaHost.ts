@@ -45,9 +45,16 @@ export type FoundingSource =
         | undefined
       /** An administrator's account in the backup, if the operator has given one. Don't store or log it. */
       readonly login?: { readonly username: string; readonly password: string } | undefined
+      /** The URLs of the running replicas that the new one replaces. Start etcd above their revisions. */
+      readonly predecessors?: ReadonlyArray<string> | undefined
     }
   /** Another replica on this node, running or not. The host stops it until `resume`, and keeps its directory. */
-  | { readonly _tag: "survivor"; readonly replica: Replica }
+  | {
+      readonly _tag: "survivor"
+      readonly replica: Replica
+      /** As for a backup. */
+      readonly predecessors?: ReadonlyArray<string> | undefined
+    }
 
 /**
  * Starts the first replica of a group. A host needs it for `coterie group create`, and to recover a group without

@@ -31,7 +31,11 @@ import { hostedLimitOf } from "./tenancy.ts"
 
 export type Source =
   | Exclude<FoundingSource, { readonly _tag: "survivor" }>
-  | { readonly _tag: "survivor"; readonly survivor: Supervised }
+  | {
+      readonly _tag: "survivor"
+      readonly survivor: Supervised
+      readonly predecessors?: ReadonlyArray<string> | undefined
+    }
 
 /** Returns the warnings. After a failure, the replica has no process, and a survivor that was running runs again. */
 export const foundGroup = Effect.fnUntraced(function* (parts: HostParts, home: ReplicaHome, source: Source) {
@@ -115,7 +119,8 @@ const foundingOf = (home: ReplicaHome, profile: Runnable, scratch: string, tools
 
 const dataOf = Effect.fnUntraced(function* (source: Source, scratch: string, restoreSpace: number) {
   if (source._tag === "empty") return source satisfies FoundingData
-  if (source._tag === "survivor") return yield* survivorData(source.survivor)
+  const { predecessors = [] } = source
+  if (source._tag === "survivor") return { ...(yield* survivorData(source.survivor)), predecessors }
   const file = join(scratch, "backup")
   yield* store("receive", source.bytes, file, restoreSpace)
   for (let depth = 0; depth < archivesMax; depth++) {
@@ -134,7 +139,7 @@ const dataOf = Effect.fnUntraced(function* (source: Source, scratch: string, res
   }
   if (label !== undefined) yield* tryTo("read the backup", () => dropLabel(file, label))
   const login = source.login && { ...source.login, password: Redacted.make(source.login.password) }
-  return { _tag: "backup", file, login } satisfies FoundingData
+  return { _tag: "backup", file, login, predecessors } satisfies FoundingData
 })
 
 /** An archive may hold another one, as a tar.gz does. */
@@ -195,5 +200,5 @@ const survivorData = Effect.fnUntraced(function* (survivor: Supervised) {
       survivor.stop,
       survivor.exclusively(Effect.uninterruptible(tryTo(`copy ${data}`, () => cp(data, to, options))))
     ).pipe(toSentence)
-  return { _tag: "survivor", copy } satisfies FoundingData
+  return { _tag: "survivor", copy } as const
 })

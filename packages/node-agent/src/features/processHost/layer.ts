@@ -210,8 +210,7 @@ const replicaHost = (
         run(
           Effect.gen(function* () {
             const one = yield* known(replica)
-            const from =
-              source._tag === "survivor" ? { _tag: source._tag, survivor: yield* known(source.replica) } : source
+            const from = source._tag === "survivor" ? { ...source, survivor: yield* known(source.replica) } : source
             return yield* one.found(foundGroup(parts, one.home, from))
           })
         ),

@@ -16,7 +16,7 @@ import { pipeline } from "node:stream/promises"
 import { Option, Schema } from "effect"
 
 import { DataDamaged } from "../replicaFailure.ts"
-import { isBolt } from "./countKeys.ts"
+import { isBolt } from "./boltFile.ts"
 
 /** A later version may only add optional fields, and `schema` must stay the first. */
 const Label = Schema.Struct({

@@ -12,7 +12,8 @@ import { DateTime } from "effect"
 
 import { isSqlite } from "./backupLabel.ts"
 import { type BackupName, parseName } from "./backupName.ts"
-import { countKeys, isBolt } from "./countKeys.ts"
+import { isBolt } from "./boltFile.ts"
+import { countKeys } from "./countKeys.ts"
 
 export const uncheckedWarning = (why: unknown): string =>
   `warning: could not check the backup: ${why instanceof Error ? why.message : String(why)}`

@@ -3,6 +3,7 @@ import { randomBytes } from "node:crypto"
 import { existsSync, globSync, readdirSync, readFileSync, writeFileSync } from "node:fs"
 
 import { assert, describe, it } from "@effect/vitest"
+import { vi } from "vitest"
 
 import { etcd, etcdVersions, holds, rqlite } from "./engines.ts"
 import { backupOf, failureOf, isAlive, machine, until } from "./machine.ts"
@@ -13,7 +14,7 @@ const flagsOf = ({ kind }) =>
     ? ["-raft-timeout=200ms", "-raft-election-timeout=200ms", "-raft-leader-lease-timeout=200ms"]
     : ["--heartbeat-interval=40", "--election-timeout=200"]
 
-const start = (engine) => machine(engine, { flags: flagsOf(engine) })
+const start = (engine) => machine(engine, { flags: flagsOf(engine), portCount: 16 })
 
 const joined = async (engine, { host }, first, name) => {
   const replica = await host.prepare("acme", name)
@@ -42,7 +43,7 @@ for (const engine of [...etcdVersions, rqlite])
       const restored = await node.found("restored", backupOf(backup.subarray(0, 9), backup.subarray(9)))
       assert.deepStrictEqual(await engine.keys(restored), ["a"])
       assert.deepStrictEqual(await engine.members(restored), ["restored"])
-      assert.strictEqual(restored.warnings.length, engine.name.includes(" 3.4.") ? 1 : 0)
+      assert.deepStrictEqual(restored.warnings, [])
       await holds(engine, await joined(engine, node, restored, "second"), ["a"])
     })
 
@@ -81,6 +82,32 @@ for (const engine of [...etcdVersions, rqlite])
       const last = await node.found("last", { _tag: "survivor", replica: alone })
       await holds(engine, await joined(engine, node, last, "second"), ["a", "b", "c"])
     })
+  })
+
+for (const engine of etcdVersions)
+  it.skipIf(!engine.available)(`no restore or recovery lowers the revision of ${engine.name}`, async () => {
+    const node = await start(engine)
+    let seen = 0
+    const expectRise = async (replica) => {
+      const range = { method: "POST", body: JSON.stringify({ key: btoa("a"), revision: seen }) }
+      if (seen > 0) assert.include(await (await fetch(`${replica.url}/v3/kv/range`, range)).text(), "compacted")
+      const { revision } = (await engine.write(replica, "a")).header
+      assert.isAbove(Number(revision), seen)
+      seen = Number(revision)
+      return replica
+    }
+    const first = await expectRise(await node.found("first"))
+    const early = await engine.backup(first)
+    const restored = await expectRise(await node.found("restored", backupOf(early)))
+    await expectRise(await node.found("recovered", { _tag: "survivor", replica: restored }))
+    await expectRise(await node.found("again", backupOf(early)))
+
+    // This machine's clock is a day ahead for one restore.
+    vi.useFakeTimers({ toFake: ["Date"], now: Date.now() + 86_400_000, shouldAdvanceTime: true })
+    const ahead = await expectRise(await node.found("ahead", backupOf(early)).finally(vi.useRealTimers))
+    const last = await expectRise(await node.found("last", { ...backupOf(early), predecessors: [ahead.url] }))
+    await node.host.restart(last)
+    assert.strictEqual(Number((await engine.write(last, "b")).header.revision), seen + 1)
   })
 
 describe.skipIf(!rqlite.available)("a founding with a long election timeout", () => {

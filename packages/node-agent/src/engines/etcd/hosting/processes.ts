@@ -5,10 +5,11 @@ import { join } from "node:path"
 import { buffer } from "node:stream/consumers"
 
 import { formatBytes } from "@coterie/election/rules"
-import { Duration, Effect } from "effect"
+import { Clock, Duration, Effect } from "effect"
 
 import { oldestOf, seriesOf } from "../../../core/releases.ts"
 import { endsWithHash } from "../../../hosting/backups/backupLabel.ts"
+import { isBolt, meta } from "../../../hosting/backups/boltFile.ts"
 import { attempt } from "../../../system/attempt.ts"
 import { type Access, askReplica, awaitResponse } from "../../askReplica.ts"
 import type { CountedSize, EngineProcesses, Founding, FoundingData, PlacedReplica, Start } from "../../EngineHosting.ts"
@@ -17,7 +18,9 @@ import type { EtcdConfig } from "../config.ts"
 import { addAccount, gainAccess } from "./addAccount.ts"
 import { adminOf } from "./adminOf.ts"
 import { checkPages } from "./checkPages.ts"
+import { nextRevision } from "./core/nextRevision.ts"
 import { commitLog, readLog, walPath } from "./logFiles.ts"
+import { lastRevisionIn, markCompacted } from "./revisionFile.ts"
 import { streamSnapshot } from "./streamSnapshot.ts"
 
 export const etcdProcesses = (login: () => EtcdConfig, key: string): EngineProcesses => ({
@@ -138,8 +141,14 @@ const found = Effect.fnUntraced(function* (founding: Founding, data: FoundingDat
   ]
 })
 
-/** Exceeds the revisions that clients can have seen since the backup: it covers 1,500 writes a second for a week. */
-const revisionBump = 1_000_000_000
+/** A member shows this without a quorum too. 0 if it does not respond. */
+const revisionAt = (access: Access, url: string) =>
+  askReplica(access, `${url}/metrics`).pipe(
+    Effect.timeout("5 seconds"),
+    Effect.map((response) => gaugeOf(response?.body ?? "", "etcd_debugging_mvcc_current_revision")),
+    Effect.filterOrFail(Number.isSafeInteger),
+    Effect.orElseSucceed(() => 0)
+  )
 
 /** A restore gives the cluster a new id and an empty list of members, so the old members cannot rejoin. */
 const restore = Effect.fnUntraced(function* (
@@ -154,15 +163,19 @@ const restore = Effect.fnUntraced(function* (
   if (hasChecksum) yield* checkSnapshot(file)
   const isOld = /Version: 3\.4\./.test(yield* founding.run(program, ["--version"]))
   const tool = yield* founding.restoreProgram(isOld ? "etcdctl" : "etcdutl")
-  const canBump = (yield* founding.run(tool, ["snapshot", "restore", "--help"])).includes("--bump-revision")
   // The checksum does not reveal damage on the member's disk. A check that cannot run does not stop the restore.
   const damage = hasChecksum ? yield* Effect.orElseSucceed(checkPages(file, founding), () => undefined) : undefined
   if (damage !== undefined) return yield* Effect.fail(`the backup is damaged, as ${damage}; give another one`)
   const warnings = isCopied ? yield* checkCopiedDatabase(founding, tool, file) : []
+  const seen = yield* Effect.forEach(data.predecessors, (url) => revisionAt(access, url), { concurrency: "unbounded" })
   if (data._tag === "survivor") {
     yield* data.copy(join(scratch, "survivor"))
     yield* replay(founding, join(scratch, "survivor"), access)
   }
+  // This also ends the process of the replay, so the file no longer changes.
+  const canBump = (yield* founding.run(tool, ["snapshot", "restore", "--help"])).includes("--bump-revision")
+  const last = yield* lastRevisionIn(file)
+  const revision = nextRevision(Math.max(last, ...seen), yield* Clock.currentTimeMillis)
   yield* founding.run(tool, [
     "snapshot",
     "restore",
@@ -173,10 +186,10 @@ const restore = Effect.fnUntraced(function* (
     `--initial-cluster=${replica.name}=${peerUrlOf(replica)}`,
     `--initial-advertise-peer-urls=${peerUrlOf(replica)}`,
     `--initial-cluster-token=${replica.token}`,
-    ...(canBump ? [`--bump-revision=${revisionBump}`, "--mark-compacted"] : [])
+    ...(canBump ? [`--bump-revision=${revision - last}`, "--mark-compacted"] : [])
   ])
-  const revisionWarning = `${tool} cannot raise the revision before 3.4.27 and 3.5.10, so restart the clients that watch or cache keys`
-  return { isCompacting: canBump, warnings: canBump ? warnings : [...warnings, revisionWarning] }
+  if (!canBump) yield* markCompacted(join(replica.dataDirectory, "member/snap/db"), revision)
+  return { isCompacting: canBump, warnings }
 })
 
 const boltMagic = Buffer.from("edda0ced", "hex")
@@ -193,9 +206,6 @@ const checkSnapshot = Effect.fnUntraced(function* (file: string) {
     return yield* Effect.fail(`the backup is cut off or damaged, as its checksum does not match; ${snapshotRemedy}`)
 })
 
-/** Offsets in each of bbolt's two meta pages. */
-const metaOffsets = { magic: 16, pageBytes: 24, pages: 56, end: 80 }
-
 /**
  * Whether the file is a copy of a member's `member/snap/db`, which is a bbolt database without a snapshot's checksum. A
  * file that lacks pages is not.
@@ -204,11 +214,10 @@ const isCopiedDatabase = (file: string): Effect.Effect<boolean, string> =>
   readBackup(async () => {
     const { size } = await stat(file)
     const head = await buffer(createReadStream(file, { end: 2 ** 17 }))
-    if (size < metaOffsets.end || head.readUInt32LE(metaOffsets.magic) !== 0xed0c_daed) return false
-    const pageBytes = head.readUInt32LE(metaOffsets.pageBytes)
+    if (!isBolt(head)) return false
+    const pageBytes = head.readUInt32LE(meta.pageBytes)
     const fits = (page: number) =>
-      page + metaOffsets.end <= head.length &&
-      Number(head.readBigUInt64LE(page + metaOffsets.pages)) * pageBytes <= size
+      page + meta.end <= head.length && Number(head.readBigUInt64LE(page + meta.pages)) * pageBytes <= size
     return size % pageBytes === 0 && fits(0) && fits(pageBytes)
   })
 

@@ -326,7 +326,9 @@ export const BootstrapCommand = Schema.Struct({
   /** A recovered group serves at once, so it gets all of them. A new group gets only its tenancy. */
   ...settingsFields,
   /** For a recovery or a restore: the ids that its commit ends. */
-  voids: Schema.optional(Names)
+  voids: Schema.optional(Names),
+  /** For a recovery or a restore: the URLs of the group's running replicas. */
+  predecessors: Schema.optional(Names)
 })
 export type BootstrapCommand = typeof BootstrapCommand.Type
 

@@ -132,7 +132,7 @@ const buildCopy = Effect.fnUntraced(function* (
   yield* save(copy)
   const replica = yield* host.prepare(group, name, spec)
   yield* configureNew(replica, command.tenancy, node)
-  const warnings = yield* host.found(replica, source)
+  const warnings = yield* host.found(replica, { ...source, predecessors: command.predecessors })
   yield* save({ ...copy, ...firstRecord(command, replica), isBuilt: true })
   return warnings
 })

@@ -80,9 +80,10 @@ export const planCopy = Effect.fnUntraced(function* (wanted: Omit<Copy, "command
   if (latest.status.registered?.id !== registered?.id) return yield* changedMeanwhile(group)
   const identity = asRecovery(first.identity)
   const voids = voidedIdsOf(withId(spec, first.spec.id, []))
+  const predecessors = latest.status.replicas.filter(({ isRunning }) => isRunning).map(({ url }) => url)
   return {
     ...wanted,
-    command: { ...first, identity, ...asRecorded({ ...spec, tenancy: resumed(spec.tenancy) }), voids }
+    command: { ...first, identity, ...asRecorded({ ...spec, tenancy: resumed(spec.tenancy) }), voids, predecessors }
   } satisfies Copy
 })
 
