@@ -276,6 +276,11 @@ export interface InspectOptions {
    */
   readonly readsData?: boolean | undefined
   /**
+   * With `readsData`, checks the database file of a member that refuses to do so itself, as rqlite does from 10.11.2
+   * on. Undefined if it cannot tell.
+   */
+  readonly isFileDamaged?: ((member: string, group: string) => Effect.Effect<boolean | undefined>) | undefined
+  /**
    * Receives the members' responses as plain JSON, without passwords or user data. The engine's `judge` can rebuild the
    * reading from them.
    */

@@ -57,8 +57,10 @@ export interface ReplicaCommand {
    * after the program.
    */
   readonly command: ReadonlyArray<string>
-  /** Absent if no voter shows its command line. */
+  /** Absent if no voter shows any. */
   readonly flags?: ReadonlyArray<CopiedFlag> | undefined
+  /** No voter shows its command line, so `flags` has only those that the engine reports elsewhere. */
+  readonly isPartial?: boolean | undefined
   /** The voters' further listeners, which the replica does not get, by the names of their flags. */
   readonly listeners: ReadonlyArray<string>
 }

@@ -139,6 +139,8 @@ export interface EngineProcesses {
     /** Says how a backup's file is damaged, if it is. Fails if it cannot tell. */
     findDamage?(file: string, tools: BackupTools): Effect.Effect<string | undefined, string>
   }
+  /** Whether a running replica's database has broken pages. `scratch` is an empty directory with room for a copy. */
+  isFileDamaged?(dataDirectory: string, scratch: string): Effect.Effect<boolean, string>
   /**
    * For an engine that skips a write on a full disk, and applies its log again at the next start. The host kills such a
    * replica when its disk is full. This names a snapshot that was completed at or after that time, in ms since the

@@ -351,6 +351,11 @@ export class ReplicaHost extends Context.Service<
      */
     restartProblem?(replica: Replica): Promise<string | undefined>
     /**
+     * Whether the database of a running replica has broken pages, or undefined if you cannot tell. It is called only
+     * where the engine refuses that check, as rqlite does from 10.11.2 on. Check a copy, never the live file.
+     */
+    isFileDamaged?(replica: Replica): Promise<boolean | undefined>
+    /**
      * Deletes the data of a stopped replica. `isReplaced` is true if its group or a backup has all of that data, and
      * false after a `delete` or a `discard`.
      */

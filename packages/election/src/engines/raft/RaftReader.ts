@@ -43,5 +43,9 @@ export interface RaftReader<State extends NodeState, Data = unknown> {
   /** The second look follows the first at once, because a healthy cluster needs it and gains nothing by a pause. */
   readonly looksAgainAtOnce?: boolean
   /** Reads the members' data, so that damage and differences show. */
-  readonly askData: (view: ClusterView<State>, timeout: Duration.Duration) => Effect.Effect<Data>
+  readonly askData: (
+    view: ClusterView<State>,
+    timeout: Duration.Duration,
+    isFileDamaged?: (member: string) => Effect.Effect<boolean | undefined>
+  ) => Effect.Effect<Data>
 }

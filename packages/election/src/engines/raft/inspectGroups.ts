@@ -8,7 +8,11 @@ import { during, type Reason } from "../transferLeadership.ts"
 import { type GroupSurvey, joinGroups, judgeGroup, type RaftJudge } from "./core/judgeGroups.ts"
 
 /** Asks one cluster within the timeout. */
-export type SurveyCluster<Survey> = (options: InspectOptions) => Effect.Effect<Survey, Reason>
+export type SurveyCluster<Survey> = (
+  options: Pick<InspectOptions, "readsData" | "timeout"> & {
+    readonly isFileDamaged?: ((member: string) => Effect.Effect<boolean | undefined>) | undefined
+  }
+) => Effect.Effect<Survey, Reason>
 
 /** How an engine's surveys are saved and judged. */
 export interface RaftEngine<Survey> extends RaftJudge<Survey> {
@@ -25,7 +29,7 @@ const knownListedMax = 20
 export const inspectGroups = Effect.fnUntraced(function* <Survey>(
   engine: RaftEngine<Survey>,
   clusters: ReadonlyMap<string, SurveyCluster<Survey>>,
-  { groups: wanted, maxAge, onAnswers, readsData, timeout }: InspectOptions
+  { groups: wanted, isFileDamaged, maxAge, onAnswers, readsData, timeout }: InspectOptions
 ) {
   const unknown = wanted?.find((group) => !clusters.has(group))
   if (unknown !== undefined) {
@@ -42,7 +46,15 @@ export const inspectGroups = Effect.fnUntraced(function* <Survey>(
     const left = Duration.millis(end - (yield* monotonicMillis))
     // With less time, healthy nodes would seem to hang.
     const isLate = Duration.isLessThan(Duration.times(left, 3), timeout)
-    const result = isLate ? undefined : yield* Effect.result(cluster({ readsData, timeout: left }))
+    const result = isLate
+      ? undefined
+      : yield* Effect.result(
+          cluster({
+            isFileDamaged: isFileDamaged && ((member) => isFileDamaged(member, group)),
+            readsData,
+            timeout: left
+          })
+        )
     const reading = judgeGroup(engine, surveyOf(group, result))
     // A reading of the data has findings that the next quick one would not have.
     noteReading(cluster, atMillis, readsData === true ? undefined : reading)

@@ -37,7 +37,7 @@ export const makeSurveyCluster = <State extends NodeState, Data>(
 ): SurveyCluster<RaftSurvey<State, Data>> => {
   let memory: Memory = { members: [], twins: [] }
   const readPeerChains = makeReadPeerChains(reader.tls)
-  return Effect.fnUntraced(function* ({ readsData = false, timeout }) {
+  return Effect.fnUntraced(function* ({ isFileDamaged, readsData = false, timeout }) {
     const due = (yield* monotonicMillis) + lastShare * Duration.toMillis(timeout)
     const firstTimeout = Duration.millis(Math.round(firstShare * Duration.toMillis(timeout)))
     const nodes = makeNodes(reader, memory, firstTimeout)
@@ -83,7 +83,8 @@ export const makeSurveyCluster = <State extends NodeState, Data>(
     const data = readsData
       ? yield* reader.askData(
           atOwnAddresses(view, announcedSilence ? undefined : announcedToTry(first)),
-          Duration.min(yield* until(due), dataTimeoutMax)
+          Duration.min(yield* until(due), dataTimeoutMax),
+          isFileDamaged
         )
       : undefined
     const watchedLinks = yield* Fiber.join(watching)

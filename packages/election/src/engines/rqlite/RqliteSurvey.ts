@@ -43,6 +43,8 @@ const RqliteHealth = Schema.Struct({
   snapshotThreshold: optional(Figure),
   hasForeignKeys: optional(Flag),
   vacuums: Flag,
+  /** The flags that the status shows, in the words of the counters' `flags`. A default is "unset" or "off". */
+  flags: optional(Schema.Record(Text, optional(Text))),
   /** Absent if rqlite could not query its database. */
   database: optional(Database)
 })
@@ -68,7 +70,7 @@ const RqliteCounters = Schema.Struct({
   reaped: optional(Schema.Literals(["anyNode", "readOnly"])),
   /** It runs with `-raft-cluster-remove-shutdown`, and another node has asked it for a removal. */
   hasLetLeave: optional(Flag),
-  /** The flags that the rules know; absent if it shows no command line. */
+  /** The flags that the rules know; absent if it shows no command line, as from 10.8 on. */
   flags: optional(Schema.Record(Text, Text)),
   /** The part of its command line that says how it finds its cluster. */
   joinFlags: Text,
@@ -94,6 +96,8 @@ const DataReading = Schema.Struct({
   name: Text,
   /** Absent if the file could not be checked. */
   isDamaged: optional(Flag),
+  /** It does not let a query check the file, as from 10.11.2 on. Its rows are compared nevertheless. */
+  refusesCheck: optional(Flag),
   /** The number of rows by table, at the same position of the log on all nodes. */
   rows: optional(Schema.ReadonlyMap(Text, Text)),
   /** The same for a digest of each column, by `table.column`. It tells only whether two nodes agree. */

@@ -4,7 +4,7 @@
  */
 import { createHmac, randomBytes } from "node:crypto"
 
-import { Duration, Effect, Schema } from "effect"
+import { Duration, Effect, Fiber, Schema } from "effect"
 
 import type { ClusterView, RunningMember } from "../raft/core/view/ClusterView.ts"
 import type { Reason } from "../transferLeadership.ts"
@@ -21,6 +21,8 @@ export interface DataSource {
   readonly query: (origin: string, parameters: string, timeout: Duration.Duration) => Effect.Effect<string, Reason>
   readonly status: (origin: string, timeout: Duration.Duration) => Effect.Effect<StatusReading, Reason>
 }
+
+const quickCheck = "PRAGMA quick_check(1)"
 
 /** Each column, with its default, the triggers that name its table, and that table's kind: see `computedColumns.ts`. */
 const columnsQuery = `SELECT t.name, c.name, c.dflt_value, (SELECT group_concat(g.sql, ' ') FROM sqlite_master g
@@ -94,34 +96,43 @@ type Digests = ReadonlyMap<string, string>
 export const askData = Effect.fnUntraced(function* (
   source: DataSource,
   view: ClusterView<RqliteState>,
-  timeout: Duration.Duration
+  timeout: Duration.Duration,
+  isFileDamaged?: (member: string) => Effect.Effect<boolean | undefined>
 ): Effect.fn.Return<ReadonlyArray<DataReading>> {
   const nodes = view.running.filter(({ state }) => state === "current")
   const status = ({ origin }: Node) => source.status(origin, timeout)
-  const select = (node: Node, sql: string) => selectOn(source, node, sql, timeout)
+  // Each step adds to these, so one that fails or is late loses nothing.
+  const verdicts = new Map<Node, PageVerdict>()
+  const refusing = new Set<Node>()
+  const select = (node: Node, sql: string) =>
+    Effect.tapError(selectOn(source, node, sql, timeout), (error) =>
+      Effect.sync(() => {
+        if (sql === quickCheck && error === "not authorized") refusing.add(node)
+        else if (refusing.has(node) && pageVerdict({ error }) === "brokenPages") verdicts.set(node, "brokenPages")
+      })
+    )
   const compute = (node: Node, expressions: ReadonlyMap<string, string>): Effect.Effect<Digests, string> =>
     Effect.map(
       expressions.size === 0 ? Effect.succeed([]) : select(node, `SELECT ${[...expressions.values()].join(", ")}`),
       ([row = []]) => new Map([...expressions.keys()].map((key, index) => [key, row[index] ?? ""]))
     )
-  // Each step adds to these, so one that fails or is late loses nothing.
-  const verdicts = new Map<Node, PageVerdict>()
   let counted: ReadonlyMap<Node, { readonly columns: Rows; readonly rows: Digests }> | undefined
   let computed: ReturnType<typeof computedAmong> | undefined
   let summed: ReadonlyMap<Node, Digests> | undefined
-  const read = Effect.gen(function* () {
-    yield* Effect.forEach(
-      nodes.filter(isSmall),
-      (node) =>
-        verdictOf(select(node, "PRAGMA quick_check(1)")).pipe(
-          Effect.map((verdict) => verdicts.set(node, verdict)),
-          // A node that hangs must leave time to compare the others.
-          Effect.timeout(Duration.times(timeout, 0.8)),
-          Effect.ignore
-        ),
-      { concurrency: "unbounded" }
+  const checkPages = (node: Node) =>
+    verdictOf(select(node, quickCheck)).pipe(
+      Effect.map((verdict) => verdicts.set(node, verdict)),
+      // A node that hangs must leave time to compare the others.
+      Effect.timeout(Duration.times(timeout, 0.8)),
+      Effect.ignore
     )
-    const sound = nodes.filter((node) => isDamagedAmong(verdicts, node) === false)
+  const askHost = Effect.fnUntraced(function* (node: Node) {
+    const isDamaged = yield* isFileDamaged?.(node.name) ?? Effect.undefined
+    if (isDamaged !== undefined && verdicts.get(node) !== "brokenPages")
+      verdicts.set(node, isDamaged ? "brokenPages" : "sound")
+  })
+  const compare = Effect.gen(function* () {
+    const sound = nodes.filter((node) => !(isDamagedAmong(verdicts, node) ?? !refusing.has(node)))
     counted = yield* atOnePosition(sound, status, (node) =>
       Effect.flatMap(select(node, columnsQuery), (columns) => {
         computed = computedAmong(columns)
@@ -137,6 +148,14 @@ export const askData = Effect.fnUntraced(function* (
     const timestamps = yield* compute(asked, timestampsOf(differing(columns, [...sums.values()])))
     computed = computedAmong(columns, (name) => timestamps.get(name) === "1")
   })
+  const read = Effect.gen(function* () {
+    yield* Effect.forEach(nodes.filter(isSmall), checkPages, { concurrency: "unbounded" })
+    const hosts = yield* Effect.forkChild(Effect.forEach(refusing, askHost, { concurrency: "unbounded" }))
+    // A query may have met damage, and the other nodes can still be compared.
+    const hasNewDamage = () => [...refusing].some((node) => verdicts.get(node) === "brokenPages")
+    yield* Effect.ignore(Effect.retry(compare, { while: hasNewDamage, times: 1 }))
+    yield* Fiber.join(hosts)
+  })
   yield* Effect.ignore(Effect.timeout(read, timeout))
   const key = randomBytes(16)
   return nodes.map((node) => {
@@ -144,6 +163,7 @@ export const askData = Effect.fnUntraced(function* (
     return {
       name: node.name,
       isDamaged: isDamagedAmong(verdicts, node),
+      ...(refusing.has(node) && { refusesCheck: true }),
       rows: counted?.get(node)?.rows,
       computed: computed?.computed,
       derived: computed?.derived,
@@ -181,8 +201,8 @@ const selectOn = (
     )
   )
 
-const verdictOf = (quickCheck: Effect.Effect<Rows, string>): Effect.Effect<PageVerdict> =>
-  Effect.match(quickCheck, {
+const verdictOf = (check: Effect.Effect<Rows, string>): Effect.Effect<PageVerdict> =>
+  Effect.match(check, {
     onSuccess: (rows) => (rows[0]?.[0] === undefined ? "unchecked" : pageVerdict({ row: rows[0][0] })),
     onFailure: (error) => pageVerdict({ error })
   })

@@ -106,7 +106,7 @@ const makeReader = (
       const counters = yield* readCounters(origin, Duration.times(timeout, 0.2))
       return stateOf(status, nodes, counters ?? last.counters, last)
     }),
-    askData: (view, timeout) => askData({ query, status: readStatus }, view, timeout),
+    askData: (...given) => askData({ query, status: readStatus }, ...given),
     guess: endpoint.auth === undefined ? guessOrigins : undefined,
     whyNotJoined,
     isUnsure: isUnsureOfRqlite

@@ -26,7 +26,7 @@ import {
 import { decodeCommandLine, withCommandLines } from "../raft/commandLine.ts"
 import { replicaCommand, sharedFlagsOf } from "./core/replicaCommand.ts"
 import type { RqliteAnswer } from "./core/rqliteAnswers.ts"
-import { startCommand } from "./core/startCommand.ts"
+import { startCommand, startCommandByStatus } from "./core/startCommand.ts"
 import { makeGroupDirectory } from "./groupDirectory.ts"
 import { bodyOf, decodeNodes, decodeStatus } from "./replies.ts"
 import { rqliteHeaders, type RqliteEndpoint } from "./RqliteClient.ts"
@@ -121,25 +121,28 @@ const observe = Effect.fnUntraced(function* (at: Group) {
     members,
     confirmedBy: answers.filter(({ agrees }) => agrees).map(({ member }) => member.id),
     send: (change) => send(at, origin, change),
-    ...(yield* aboutNewcomers(at, running, origin))
+    ...(yield* aboutNewcomers(at, running, { ...led, origin }))
   } satisfies Observation
 })
 
 const aboutNewcomers = Effect.fnUntraced(function* (
   at: Group,
   running: ReadonlyArray<ObservedMember & { readonly api: string }>,
-  leader: string
+  { origin: leader, ...status }: Status & { readonly origin: string }
 ): Effect.fn.Return<Pick<Observation, "isOpen" | "replicaCommand" | "startCommand">> {
   const seeds = running.map(({ peerAddress }) => peerAddress)
   // The first that answers, so that the command stays the same when the leader changes.
   const cmdline = yield* Effect.orElseSucceed(readCommandLine(at, running[0]?.api ?? leader), () => [])
   return {
-    startCommand: (newcomer, role) => startCommand(seeds, newcomer, cmdline, role),
+    startCommand: (newcomer, role) =>
+      cmdline.length === 0
+        ? startCommandByStatus(seeds, newcomer, status, role)
+        : startCommand(seeds, newcomer, cmdline, role),
     replicaCommand: (newcomer, role) =>
       withCommandLines(
         running.filter(({ isVoter, name }) => isVoter && name !== newcomer.name),
         ({ api }) => readCommandLine(at, api)
-      ).pipe(Effect.map((voters) => replicaCommand(seeds, newcomer, voters, role))),
+      ).pipe(Effect.map((voters) => replicaCommand(seeds, newcomer, voters, role, status.shownFlags))),
     isOpen: ({ clientAddress }) =>
       Effect.isSuccess(readStatus(at, `${new URL(leader).protocol}//${clientAddress}`, at.options.probeTimeout))
   }
@@ -187,11 +190,11 @@ const probe = (at: Group, { api, id }: Replica, applied: number) =>
 /** `/readyz?sync` and `raft.applied_index` say "done" while entries are still being applied; `fsm_index` doesn't. */
 const readStatus = Effect.fnUntraced(function* (at: Group, origin: string, timeout: Duration.Duration) {
   const body = yield* get(at, origin, { path: "/status", timeout })
-  const { health, status } = yield* decodeStatus(at.group, body)
+  const { health, shownFlags, status } = yield* decodeStatus(at.group, body)
   const applied = health.fsmIndex
   return applied === undefined
     ? yield* new ProtocolViolation({ detail: "GET /status: store.fsm_index is missing" })
-    : { ...status, applied, end: Math.max(applied, health.lastLogIndex, health.lastSnapshotIndex) }
+    : { ...status, health, shownFlags, applied, end: Math.max(applied, health.lastLogIndex, health.lastSnapshotIndex) }
 })
 
 const readNodes = (at: Group, origin: string) => {
@@ -201,7 +204,7 @@ const readNodes = (at: Group, origin: string) => {
   return Effect.flatMap(get(at, origin, { path: "/nodes", query, timeout }), decodeNodes)
 }
 
-/** Fails where a proxy hides the route. */
+/** Fails where a proxy hides the route, and from 10.8 on. */
 const readCommandLine = (at: Group, origin: string) =>
   get(at, origin, { path: "/debug/vars", timeout: at.options.statusTimeout }).pipe(Effect.flatMap(decodeCommandLine))
 

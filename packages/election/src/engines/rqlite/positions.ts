@@ -115,8 +115,9 @@ const decoded = <A>(
   const failure = readFailure(path, answer)
   if (failure?._tag === "Unauthorized") {
     // rqlite answers a wrong password and a missing permission alike.
-    const permission = path === "/status" ? "status" : "query"
-    const detail = `${failure.detail}; check the username and the password, and that the user has the permission ${permission}`
+    const permission =
+      path === "/status" ? "permission status" : "permission query, and after rqlite 10.11.2 also execute"
+    const detail = `${failure.detail}; check the username and the password, and that the user has the ${permission}`
     return Effect.fail(new Unauthorized({ detail }))
   }
   if (failure !== undefined) return Effect.fail(failureReason(failure))

@@ -5,7 +5,7 @@ import { type GroupStatus, ProtocolViolation, type ReplicaReachability, Unavaila
 import { goDurationMillis } from "../core/goDuration.ts"
 import { failureReason } from "../failureReason.ts"
 import { flagsIn } from "../raft/core/flagsIn.ts"
-import { readFailure, type RqliteAnswer } from "./core/rqliteAnswers.ts"
+import { readFailure, type RqliteAnswer, showsAuth } from "./core/rqliteAnswers.ts"
 import type { RqliteCounters, RqliteHealth } from "./RqliteSurvey.ts"
 
 /** The body of a good answer to a request for this path. */
@@ -21,6 +21,7 @@ const Address = Schema.String.check(Schema.isMaxLength(512))
 
 const Count = Schema.optionalKey(Schema.Finite)
 const Flag = Schema.optionalKey(Schema.Boolean)
+const Text = Schema.optionalKey(Schema.String)
 
 const Database = Schema.Struct({
   size: Count,
@@ -60,7 +61,8 @@ const OpenStore = Schema.Struct({
   db_conf: Schema.optionalKey(Schema.NullOr(Schema.Struct({ fk_constraints: Flag }))),
   auto_vacuum: Schema.optionalKey(Schema.Unknown),
   sqlite3: Schema.optionalKey(Schema.NullOr(Database)),
-  election_timeout: Schema.optionalKey(Schema.String)
+  election_timeout: Text,
+  reap_timeout: Text
 })
 
 /** All that a node says before its store is open. */
@@ -76,6 +78,14 @@ const StatusReply = Schema.Struct({
   ),
   disco: Schema.optionalKey(Schema.Struct({ last_error: Schema.optionalKey(Schema.String) })),
   mux: Schema.optionalKey(Schema.Struct({ tls: Schema.optionalKey(Schema.Unknown) })),
+  http: Schema.optionalKey(
+    Schema.Struct({
+      auth: Text,
+      tls: Schema.optionalKey(Schema.Struct({ client_auth: Text, cert_file: Text, key_file: Text, ca_file: Text }))
+    })
+  ),
+  auto_backups: Schema.optionalKey(Schema.Unknown),
+  cdc: Schema.optionalKey(Schema.Unknown),
   store: Schema.Union([ClosedStore, OpenStore])
 })
 const decodeStatusReply = Schema.decodeUnknownResult(Schema.fromJsonString(StatusReply))
@@ -89,6 +99,8 @@ export interface StatusReading {
   /** rqlite's `-raft-election-timeout`. */
   readonly electionTimeoutMillis: number | undefined
   readonly health: RqliteHealth
+  /** The flags that another node can copy, as far as the status shows them. */
+  readonly shownFlags: ReadonlyArray<string>
 }
 
 /**
@@ -127,8 +139,37 @@ export const decodeStatus = (
     version: build?.version,
     startTime: node?.start_time,
     electionTimeoutMillis: goDurationMillis(store.election_timeout ?? ""),
-    health: healthOf(store, reply.success, node?.uptime)
+    health: { ...healthOf(store, reply.success, node?.uptime), flags: flagsOf(store, reply.success) },
+    shownFlags: copiableFlags(store, reply.success)
   })
+}
+
+const setIf = (isSet: boolean): string => (isSet ? "set" : "unset")
+
+const unlessDefault = (value: string | undefined, usual: string) => (value === usual ? "unset" : value)
+
+const verifiesClients = (http: (typeof StatusReply.Type)["http"]) =>
+  http?.tls?.client_auth === "RequireAndVerifyClientCert"
+
+const flagsOf = (
+  store: typeof OpenStore.Type,
+  { auto_backups: backups, build, cdc, http }: typeof StatusReply.Type
+): RqliteHealth["flags"] => ({
+  auth: http?.auth !== undefined && showsAuth(build?.version) ? setIf(http.auth === "enabled") : undefined,
+  "auto-backup": setIf(backups !== undefined),
+  "cdc-config": setIf(cdc !== undefined),
+  "http-verify-client": http?.tls && (verifiesClients(http) ? "on" : "off"),
+  "raft-election-timeout": unlessDefault(store.election_timeout, "1s"),
+  "raft-reap-node-timeout": unlessDefault(store.reap_timeout, "0s")
+})
+
+const copiableFlags = (store: typeof OpenStore.Type, { http }: typeof StatusReply.Type): ReadonlyArray<string> => {
+  const { ca_file: ca = "", cert_file: cert = "", key_file: key = "" } = http?.tls ?? {}
+  return [
+    ...(store.db_conf?.fk_constraints === true ? ["-fk"] : []),
+    ...[`-http-cert=${cert}`, `-http-key=${key}`, `-http-ca-cert=${ca}`].filter((flag) => !flag.endsWith("=")),
+    ...(verifiesClients(http) ? ["-http-verify-client"] : [])
+  ]
 }
 
 const healthOf = (

@@ -11,7 +11,7 @@ const startWrongly = Effect.fnUntraced(function* ({ cluster, drive, plan }: Oper
   const { removal, replacement } = yield* plan("follower")
   const { view: before } = yield* drive(removal, { until: /^start / })
   const { command, notes } = before.startCommand(replacement)
-  assert.notInclude(notes.join(" "), "Add their flags")
+  assert.notInclude(notes.join(" "), "show no command line")
   yield* cluster.start(replacement, command.toSpliced(1, 0, flag))
   const isListed = ({ view }: { view: typeof before }) => view.reading.members.length === 4
   const look = Effect.delay(drive(removal, { until: /./ }), "100 millis")

@@ -19,6 +19,7 @@ import { onReload } from "../../runtime/reload/Reloader.ts"
 import { Status } from "../../runtime/status/Status.ts"
 import { warnOfRoot } from "../../system/ownership.ts"
 import { localBackups } from "./backups/localBackups.ts"
+import { makeCheckFile } from "./checkFile.ts"
 import { makeCheckRestart } from "./checkRestart.ts"
 import { guardAgainstClones, watchClones } from "./clones.ts"
 import { type HostConfig, profilesOf } from "./config.ts"
@@ -88,7 +89,8 @@ export const hostLayer = (config: HostConfig) =>
       const open: StartGate["open"] = (mayStart) => void clones.afterCheck(() => parts.gate.open(mayStart))
       const files = yield* openGroupFiles(parts.profiles, yield* openStateFolder(config))
       const host = replicaHost({ ...parts, files, gate: { ...parts.gate, open } }, replicas, ports, run)
-      return { ...host, backups, diskFaults, restartProblem }
+      const checkFile = yield* makeCheckFile(parts, replicas)
+      return { ...host, backups, diskFaults, restartProblem, isFileDamaged: (replica) => run(checkFile(replica)) }
     })
   )
 

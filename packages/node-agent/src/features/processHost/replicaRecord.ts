@@ -12,6 +12,8 @@ export const replicaFiles = {
   /** The platform's CA and the group's own, as of the last start. */
   clientCas: "client-cas.pem",
   data: "data",
+  /** Holds a copy of the database while its pages are checked. */
+  check: "check",
   log: "log",
   /** TMPDIR. systemd deletes a service's private /tmp when the agent stops. */
   temporary: "tmp"

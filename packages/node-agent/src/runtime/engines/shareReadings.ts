@@ -25,7 +25,7 @@ const readingsCall = PeerCall.make({
 /** Inspects an engine that has `inspect`, and gives up if its driver overruns the timeout. */
 export const inspectWithin = (
   session: () => EngineSession,
-  options: Pick<InspectOptions, "groups" | "maxAge" | "readsData">
+  options: Pick<InspectOptions, "groups" | "isFileDamaged" | "maxAge" | "readsData">
 ): Effect.Effect<EngineReading, EngineProblem> =>
   Effect.suspend(() => {
     const { inspect, inspectTimeout: timeout = usualInspectTimeout } = session()

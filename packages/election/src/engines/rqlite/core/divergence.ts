@@ -72,7 +72,8 @@ const pageBytes = 4096
 export const isSmall = (member: RqliteRunning): boolean =>
   member.last.health !== undefined && pagesOf(member) * pageBytes <= readBytesMax
 
-const soundOf = ({ data = [] }: RqliteFacts) => data.filter(({ isDamaged }) => isDamaged === false)
+const soundOf = ({ data = [] }: RqliteFacts) =>
+  data.filter(({ isDamaged, refusesCheck = false }) => (isDamaged === undefined ? refusesCheck : !isDamaged))
 
 /** Versions of SQLite differ in how they print a real number. */
 const isComparable = (facts: RqliteFacts, part: "rows" | "values"): boolean =>
@@ -125,9 +126,14 @@ export const differingData = (facts: RqliteFacts, part: "rows" | "values", ignor
 
 /** What the reading of the data has left out. */
 export const uncompared = (facts: RqliteFacts): ReadonlyArray<Unchecked> => {
-  const unread = facts.running.filter(
-    ({ name }) => facts.data?.some((one) => one.name === name && one.isDamaged === undefined) === true
-  )
+  const unchecked = facts.data?.filter(({ isDamaged }) => isDamaged === undefined) ?? []
+  const refusing = namesOf(unchecked.filter(({ refusesCheck }) => refusesCheck === true))
+  const unread = facts.running.filter(({ name }) => namesOf(unchecked).includes(name) && !refusing.includes(name))
+  const pages = {
+    what: `whether the SQLite file of ${listed(refusing)} is corrupt`,
+    needs: "PRAGMA quick_check on a backup of each node, since rqlite refuses it in a query from 10.11.2 on",
+    missesComparison: false
+  }
   const what = `whether the SQLite file of ${listed(namesOf(unread))} is corrupt, or has other rows than the rest`
   const files = unread.some(isSmall)
     ? { what, needs: "a response in time; with authentication, also the permission query" }
@@ -155,6 +161,7 @@ export const uncompared = (facts: RqliteFacts): ReadonlyArray<Unchecked> => {
   }
   return [
     ...(unread.length === 0 ? [] : [files]),
+    ...(refusing.length === 0 ? [] : [pages]),
     ...(soundOf(facts).length > 1 ? [rows, ...(computed.length === 0 ? [] : [drift])] : [])
   ]
 }

@@ -7,7 +7,7 @@ import { foreignLeaderOf, type RqliteView } from "./RqliteFacts.ts"
 /** What a node without members is waiting for. */
 export const whyNotJoined = ({ counters, health }: RqliteState): string =>
   health?.discoveryError === undefined
-    ? `check that its flags lead to a cluster with a leader, or to enough new nodes (${counters?.joinFlags ?? "-join"}); then its Raft address, TLS and -join-as`
+    ? `check that its flags lead to a cluster with a leader, or to enough new nodes (${counters?.flags === undefined ? "-join, -bootstrap-expect or -disco-mode" : counters.joinFlags}); then its Raft address, TLS and -join-as`
     : `its discovery fails (${health.discoveryError.slice(0, 200)}); check DNS and -disco-config`
 
 /**

@@ -47,6 +47,7 @@ const storageOf = ({ health }: RqliteState): EngineMember["storage"] => {
 
 const unchecked = (facts: RqliteFacts): ReadonlyArray<Unchecked> => {
   const blind = namesOf(facts.running.filter(({ last }) => last.counters === undefined))
+  const secretive = namesOf(facts.running.filter(({ last }) => last.counters && last.counters.flags === undefined))
   const unlinked = namesOf(
     facts.running.filter(({ id, last }) => facts.members.some((other) => other.id !== id && !last.links.has(other.id)))
   )
@@ -62,6 +63,11 @@ const unchecked = (facts: RqliteFacts): ReadonlyArray<Unchecked> => {
       what: `failed writes and backups of ${listed(blind)}`,
       needs: "GET /debug/vars",
       blocks: choiceOfLeader(facts)
+    },
+    secretive.length > 0 && {
+      what: `-raft-cluster-remove-shutdown, -join, -bootstrap-expect, and the check of host names in peer certificates, on ${listed(secretive)}`,
+      needs: "your own look at the start commands, which rqlite hides from 10.8 on",
+      missesComparison: false
     },
     facts.running.some(({ last }) => last.counters?.reaped !== undefined) && {
       what: "nodes that rqlite has reaped, which serve stale reads if they still run",

@@ -2,7 +2,7 @@
  * Interprets rqlite's HTTP responses. The status code is not enough: a failed transfer is plain text with status 500,
  * or JSON with status 200.
  *
- * Based on the source of rqlite 8.36 to 10.3, and tested on 8.43.4 and 10.2.7.
+ * Based on the source of rqlite 8.36 to 10.11.2, and tested on 8.43.4 and 10.2.7.
  */
 
 /** An HTTP answer. */
@@ -52,6 +52,8 @@ export const transferFailure = (answer: RqliteAnswer): RqliteTransferFailure | u
   if (status === 200) return body.trim() === "" ? undefined : { _tag: "ProtocolViolation", detail }
   if (status >= 300 && status < 400) return { _tag: "NotLeader" }
   if (status === 401 || status === 403) return { _tag: "Unauthorized", detail }
+  // Before 10.6.5, this came with status 500.
+  if (/node not found in cluster/.test(body)) return { _tag: "UnknownTarget" }
   if (status === 404 || status === 405) {
     return { _tag: "Unsupported", detail: `${detail}; transfers to a named node need rqlite 8.41 or newer` }
   }
@@ -60,10 +62,7 @@ export const transferFailure = (answer: RqliteAnswer): RqliteTransferFailure | u
   return known === undefined ? { _tag: "ProtocolViolation", detail } : { _tag: known[1] }
 }
 
-const transferMessages: ReadonlyArray<
-  readonly [RegExp, "UnknownTarget" | "AlreadyLeader" | "TransferTimeout" | "NotLeader"]
-> = [
-  [/node not found in cluster/, "UnknownTarget"],
+const transferMessages: ReadonlyArray<readonly [RegExp, "AlreadyLeader" | "TransferTimeout" | "NotLeader"]> = [
   [/cannot step ?down to the current leader|cannot transfer leadership to itself/i, "AlreadyLeader"],
   [/leadership transfer timeout/, "TransferTimeout"],
   [/not (the )?leader/, "NotLeader"]
@@ -86,13 +85,19 @@ export const obeysTarget = (version: string | undefined): boolean => {
  * Whether `time` of `GET /nodes` is a round trip in this version: from 10.2.7 on; before, it was taken before the call.
  * Unreadable counts as old.
  */
-export const timesNodes = (version: string | undefined): boolean => {
-  const parts = /^v?(\d+)\.(\d+)\.(\d+)/
-    .exec(version ?? "")
-    ?.slice(1)
-    .map(Number) ?? [0]
-  const [major = 0, minor = 0, patch = 0] = parts
-  return major > 10 || (major === 10 && (minor > 2 || (minor === 2 && patch >= 7)))
+export const timesNodes = (version: string | undefined): boolean => isAtLeast(version, [10, 2, 7]) === true
+
+/**
+ * Whether `http.auth` of `GET /status` is right. Before 10.0.6, it said "enabled" without `-auth` too. A build from the
+ * sources shows only its major version.
+ */
+export const showsAuth = (version: string | undefined): boolean =>
+  isAtLeast(version, [10, 0, 6]) ?? Number(/^v?(\d+)/.exec(version ?? "")?.[1]) >= 10
+
+/** Undefined if the version cannot be read. */
+const isAtLeast = (version: string | undefined, least: ReadonlyArray<number>): boolean | undefined => {
+  const parts = /^v?(\d+)\.(\d+)\.(\d+)/.exec(version ?? "")?.slice(1)
+  return parts && (least.map((part, index) => Number(parts[index]) - part).find((gap) => gap !== 0) ?? 0) >= 0
 }
 
 /** Status and the beginning of the body in one line, without control characters. */

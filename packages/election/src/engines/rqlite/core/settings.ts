@@ -15,8 +15,19 @@ const onOrOff = (isOn: boolean | undefined): string | undefined => {
 
 const flag =
   (name: string, missing = "unset"): Setting[1] =>
-  ({ counters }) =>
-    counters?.flags && (counters.flags[name] ?? missing)
+  ({ counters, health }) =>
+    counters?.flags === undefined ? health?.flags?.[name] : (counters.flags[name] ?? missing)
+
+/** A command line may spell a duration in many ways, so the status comes first. */
+const duration =
+  (name: string): Setting[1] =>
+  (state) => {
+    const shown = state.health?.flags?.[name] ?? "unset"
+    return shown === "unset" ? flag(name)(state) : shown
+  }
+
+/** The value of `-raft-reap-node-timeout`, or "unset". Undefined if the node does not say. */
+export const reapTimeoutOf = duration("raft-reap-node-timeout")
 
 /** The name of the setting that lists a node's extensions. */
 export const extensionsSetting = "-extensions-path"
@@ -57,8 +68,8 @@ const settings: ReadonlyArray<Setting> = [
   ["-auto-backup", flag("auto-backup")],
   ["-cdc-config", flag("cdc-config")],
   ["-http-verify-client", flag("http-verify-client", "off")],
-  ["-raft-election-timeout", flag("raft-election-timeout")],
-  ["-raft-reap-node-timeout", flag("raft-reap-node-timeout")]
+  ["-raft-election-timeout", duration("raft-election-timeout")],
+  ["-raft-reap-node-timeout", reapTimeoutOf]
 ]
 
 /**

@@ -2,6 +2,7 @@
 import { listed } from "../../diagnosis/core/names.ts"
 import type { Newcomer } from "../../members/core/MembersReading.ts"
 import { copyOfFlags, flagsIn } from "../../raft/core/flagsIn.ts"
+import type { StatusReading } from "../replies.ts"
 
 const fileFlags = {
   auth: "value",
@@ -25,7 +26,7 @@ export const basicFlags = {
   "node-verify-server-name": "value"
 } as const
 
-/** The command, and what the operator must know about it. `cmdline` is empty if no node has shown its own. */
+/** The command, and what the operator must know about it. */
 export const startCommand = (
   seeds: ReadonlyArray<string>,
   newcomer: Newcomer,
@@ -47,9 +48,26 @@ export const startCommand = (
     ],
     notes: [
       "The data directory must be empty, and the major version that of the other nodes.",
-      ...(cmdline.length === 0 ? ["Add their flags for TLS, -auth and -join-as."] : []),
       ...(files.size === 0 ? [] : [`It needs ${listed([...files])}; certificates must name its own address.`]),
       ...("auth" in flags && !("join-as" in flags) ? ["Add -join-as and a user with the permission join."] : [])
     ]
   }
+}
+
+/** For nodes that show no command line. Their status has some flags with their values, and only hints at others. */
+export const startCommandByStatus = (
+  seeds: ReadonlyArray<string>,
+  newcomer: Newcomer,
+  { health, shownFlags }: Pick<StatusReading, "health" | "shownFlags">,
+  role?: "learner" | "voter"
+) => {
+  const { command, notes } = startCommand(seeds, newcomer, shownFlags, role)
+  const missing = [
+    ...(health.flags?.["auth"] === "unset" ? [] : ["-auth", "-join-as"]),
+    ...(health.hasPeerTls ? ["TLS between nodes"] : []),
+    ...((health.database?.extensions.length ?? 0) > 0 ? ["-extensions-path"] : []),
+    ...["auto-backup", "cdc-config"].filter((name) => health.flags?.[name] === "set").map((name) => `-${name}`)
+  ]
+  const such = missing.length === 0 ? "" : `, such as those for ${listed(missing)}`
+  return { command, notes: [...notes, `The nodes show no command line, so add their other flags${such}.`] }
 }

@@ -1,12 +1,18 @@
-/** Checks the pages of a backup. SQLite reads the whole file in one blocking call, so that runs in a thread of its own. */
+/**
+ * Checks the pages of a database. SQLite reads the whole file in one blocking call, so that runs in a thread of its
+ * own.
+ */
 import { once } from "node:events"
+import { constants } from "node:fs"
+import { copyFile, stat } from "node:fs/promises"
+import { join } from "node:path"
 import { pathToFileURL } from "node:url"
 import { Worker } from "node:worker_threads"
 
 import { pageVerdict } from "@coterie/election/internal/core/pageCheck"
 import { Effect, Schema } from "effect"
 
-import { attempt } from "../../../system/attempt.ts"
+import { attempt, ifMissing } from "../../../system/attempt.ts"
 
 /** As text, it needs no file of its own in a bundle. */
 const script = `
@@ -23,11 +29,33 @@ const decodeResult = Schema.decodeUnknownSync(
   Schema.Union([Schema.Struct({ row: Schema.String }), Schema.Struct({ error: Schema.String })])
 )
 
-/** Says how the file is damaged, if it is. Fails if the check cannot tell. */
-export const checkPages = Effect.fnUntraced(function* (file: string) {
+/** Says how a backup is damaged, if it is. Fails if the check cannot tell. */
+export const checkPages = (file: string) =>
+  // `immutable` keeps SQLite from creating a WAL beside the file.
+  findDamage(`${pathToFileURL(file).href}?immutable=1`)
+
+const versionOf = (file: string) => stat(file, { bigint: true }).then(({ ctimeNs, ino }) => `${ino}@${ctimeNs}`)
+
+/**
+ * Checks a copy, because a second SQLite on the live file can delete rqlite's WAL. Only a checkpoint or a restore
+ * changes that file. So if it has not changed meanwhile, the copied WAL belongs to it.
+ */
+export const isFileDamaged = Effect.fnUntraced(function* (dataDirectory: string, scratch: string) {
+  const live = join(dataDirectory, "db.sqlite")
+  const copy = join(scratch, "db.sqlite")
+  yield* Effect.uninterruptible(
+    attempt(`copy ${live}`, async () => {
+      const before = await versionOf(live)
+      await copyFile(live, copy, constants.COPYFILE_FICLONE)
+      await copyFile(`${live}-wal`, `${copy}-wal`, constants.COPYFILE_FICLONE).catch(ifMissing(undefined))
+      if ((await versionOf(live)) !== before) throw new Error("it has changed meanwhile")
+    })
+  )
+  return (yield* findDamage(pathToFileURL(copy).href)) !== undefined
+})
+
+const findDamage = Effect.fnUntraced(function* (workerData: string) {
   const result = yield* attempt("check its pages", async (signal) => {
-    // `immutable` keeps SQLite from creating a WAL beside the file.
-    const workerData = `${pathToFileURL(file).href}?immutable=1`
     const thread = new Worker(script, { eval: true, execArgv: ["--no-warnings"], workerData })
     const messages: ReadonlyArray<unknown> = await once(thread, "message", { signal }).finally(
       () => void thread.terminate()

@@ -23,7 +23,7 @@ import type {
 } from "../../EngineHosting.ts"
 import { entriesOf, isSet, listenerFor, pathIn, valueOf, without, withValue } from "../../replicaFlags.ts"
 import type { RqliteConfig } from "../config.ts"
-import { checkPages } from "./checkPages.ts"
+import { checkPages, isFileDamaged } from "./checkPages.ts"
 import { completeSnapshot } from "./completeSnapshot.ts"
 import { backupProblem, headerBytes } from "./core/backupProblem.ts"
 import { unsyncedSnapshots } from "./core/unsyncedSnapshots.ts"
@@ -38,6 +38,7 @@ export const rqliteProcesses = (login: () => RqliteConfig, key: string): EngineP
     stream: ({ url }, disk) => streamBackup({ engine: login(), key }, url, disk?.hasRoomForCopy === true),
     findDamage: checkPages
   },
+  isFileDamaged,
   snapshotSince,
   unsyncedSnapshots,
   completeSnapshot,
@@ -155,7 +156,7 @@ const found = Effect.fnUntraced(function* (founding: Founding, data: FoundingDat
   }
   const ready = awaitResponse(access, `${url}/readyz`, () => true)
   yield* founding.launch(data._tag === "backup" ? Effect.andThen(ready, boot(url, data.file, access)) : ready)
-  if (data._tag === "backup") return yield* checkLoaded(url, access)
+  if (data._tag === "backup") return yield* checkLoaded(url, data.file, access)
   return data._tag === "survivor" && isSet(flags, "fk") ? [foreignKeysWarning] : []
 })
 
@@ -185,10 +186,11 @@ const boot = Effect.fnUntraced(function* (url: string, file: string, access: Acc
 })
 
 /** A file that we have not written has no checksum, and rqlite reads only its header. Returns warnings. */
-const checkLoaded = Effect.fnUntraced(function* (url: string, access: Access) {
+const checkLoaded = Effect.fnUntraced(function* (url: string, file: string, access: Access) {
   const checked = yield* askReplica(access, `${url}/db/query?level=none&q=PRAGMA+quick_check(1)`)
   if (checked === undefined) return yield* Effect.fail("rqlite has stopped after loading the backup")
-  const result = quickCheckIn(checked)
+  const own = quickCheckIn(checked)
+  const result = "error" in own && own.error === "not authorized" ? yield* checkBeside(url, file, access) : own
   const verdict = pageVerdict(result)
   const output = "row" in result ? result.row : result.error
   if (verdict === "brokenPages")
@@ -203,6 +205,21 @@ const checkLoaded = Effect.fnUntraced(function* (url: string, access: Access) {
     return [`warning: rqlite could not check the backup (${output}), so it may be damaged; check the group's data`]
   // On a read-only connection, SQLite reports a sound full-text index as damaged.
   return verdict === "sound" || /fts\d/i.test(output) ? [] : [`warning: PRAGMA quick_check reports: ${output}`]
+})
+
+/** For an rqlite that refuses the check, as from 10.11.2 on. Only its own SQLite can say whether it knows the schema. */
+const checkBeside = Effect.fnUntraced(function* (
+  url: string,
+  file: string,
+  access: Access
+): Effect.fn.Return<QuickCheck, string> {
+  const schema = yield* askReplica(access, `${url}/db/query?level=none&q=SELECT+'ok'+FROM+sqlite_master+LIMIT+1`)
+  const read = schema && quickCheckIn(schema)
+  if (read !== undefined && ["brokenPages", "schema"].includes(pageVerdict(read))) return read
+  return yield* Effect.match(checkPages(file), {
+    onSuccess: (damage) => (damage === undefined ? { row: "ok" } : { error: "database disk image is malformed" }),
+    onFailure: (error) => ({ error })
+  })
 })
 
 const decodeResults = Schema.decodeOption(

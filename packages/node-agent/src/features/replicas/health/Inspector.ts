@@ -17,6 +17,7 @@ import { healthOf } from "../model/core/replicaHealth.ts"
 import type { LocalNode } from "../node/localReplicas.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
 import type { LastReports } from "../state/lastReports.ts"
+import { serveFileChecks } from "./checkFiles.ts"
 import { agreed, corruptIn, findingChanges } from "./core/judgeData.ts"
 import { withHealth } from "./core/withHealth.ts"
 
@@ -27,17 +28,15 @@ export interface InspectingNode extends LocalNode {
   readonly inspector: Inspector
 }
 
-export const makeInspector = Effect.fnUntraced(function* (
-  node: LocalNode,
-  { observed }: NodeCalls,
-  reports: LastReports
-) {
+export const makeInspector = Effect.fnUntraced(function* (node: LocalNode, calls: NodeCalls, reports: LastReports) {
+  const { observed } = calls
+  const isFileDamaged = yield* serveFileChecks(node, calls)
   const { engine, marks } = node
   const { members } = yield* Membership
   const mark = yield* makeMarker(node)
   const read = (group: string) =>
     Effect.mapError(
-      inspectWithin(engine.session, { readsData: true, groups: [group] }),
+      inspectWithin(engine.session, { readsData: true, groups: [group], isFileDamaged }),
       ({ detail }) => new Failed({ message: detail })
     )
   const suspectsIn = (reading: EngineReading, group: string) =>
@@ -60,6 +59,7 @@ export const makeInspector = Effect.fnUntraced(function* (
   })
   return {
     mark,
+    isFileDamaged,
     /** Fails if the group cannot be read. */
     inspect: Effect.fnUntraced(function* (group: string) {
       const first = yield* read(group)

@@ -28,7 +28,7 @@ import { StorageReport } from "./storageCalls.ts"
 const addresses = { url: Schema.String, peerAddress: Schema.String }
 
 /** A replica's own command, and its group's flags. `hasRun`: the engine has accepted them at an earlier start. */
-const Launch = Schema.Struct({ command: Names, flags: CopiedFlags, listeners: Names, hasRun: Flag })
+const Launch = Schema.Struct({ command: Names, flags: CopiedFlags, isPartial: Flag, listeners: Names, hasRun: Flag })
 export type Launch = typeof Launch.Type
 
 /** For `Start`. `command` counts only without `launch`, which a driver without `replicaCommand` cannot give. */

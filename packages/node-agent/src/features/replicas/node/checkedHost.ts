@@ -231,6 +231,8 @@ export const checkedHost = (host: ReplicaHost["Service"], settings: Settings) =>
     stop: (replica: Replica) => call("stop", () => host.stop(only(replica)), timeoutsLocked),
     restartProblem: (replica: Replica) =>
       ask("restartProblem", Schema.UndefinedOr(Schema.String), async () => host.restartProblem?.(only(replica))),
+    isFileDamaged: (replica: Replica) =>
+      ask("isFileDamaged", Schema.UndefinedOr(Schema.Boolean), async () => host.isFileDamaged?.(only(replica))),
     destroy: (replica: Replica, how: { readonly isReplaced: boolean }) =>
       call("destroy", () => host.destroy(only(replica), how), timeoutsLocked),
     purge: (group: string) => Effect.asVoid(call("purge", async () => host.purge?.(group), timeoutsLocked)),

@@ -2,7 +2,7 @@
  * Lets this agent answer for every group. A group is inspected by one agent that holds a replica, and any agent may ask
  * for that.
  */
-import { type EngineMember, EngineReading } from "@coterie/election"
+import { type EngineMember, EngineReading, type InspectOptions } from "@coterie/election"
 import { driverIdOf } from "@coterie/election/rules"
 import { Membership, PeerCall, PeerCalls } from "@coterie/membership"
 import { nodeOfReplica } from "@coterie/rebalancer/replicas"
@@ -43,7 +43,7 @@ const groupsPerCall = 400
 /** If a group's first reader fails, the next one is asked. */
 const readersMax = 2
 
-interface ReadingHooks {
+interface ReadingHooks extends Pick<InspectOptions, "isFileDamaged"> {
   /** Sees each reading that this agent takes. */
   readonly notice: (reading: EngineReading) => Effect.Effect<void>
   readonly withHealth: (reading: EngineReading) => EngineReading
@@ -63,7 +63,9 @@ export const readPlatform = Effect.fnUntraced(function* (
   const calls = yield* PeerCalls
   const { retiredMembers } = yield* Status
   const inspect = (groups: ReadonlyArray<string>, readsData: boolean) =>
-    Effect.map(inspectWithin(engine.session, { readsData, groups }), (reading) => withGroupNamed(reading, groups))
+    Effect.map(inspectWithin(engine.session, { readsData, groups, isFileDamaged: health.isFileDamaged }), (reading) =>
+      withGroupNamed(reading, groups)
+    )
   const here = ({ groups, readsData }: { groups: ReadonlyArray<string>; readsData: boolean }) =>
     Effect.mapError(Effect.tap(inspect(groups, readsData), health.notice), ({ detail }) => detail)
   yield* inspectCall.serve(calls, here)

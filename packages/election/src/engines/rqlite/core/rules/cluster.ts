@@ -8,8 +8,10 @@ import { bySigns } from "../../../raft/core/rules/cases.ts"
 import type { ClusterView } from "../../../raft/core/view/ClusterView.ts"
 import { linkFault, namesOf } from "../../../raft/core/wording.ts"
 import type { NodeState } from "../../../raft/RaftSurvey.ts"
+import type { RqliteState } from "../../RqliteSurvey.ts"
 import { failsToForward } from "../forwarding.ts"
 import { foreignLeaderOf, isCutFromLeader, momentMillis, type RqliteView } from "../RqliteFacts.ts"
+import { reapTimeoutOf } from "../settings.ts"
 
 const peersFile = "a raft/peers.json that lists every node that still exists, at its present address"
 
@@ -228,14 +230,18 @@ const alone = rule({
   page: {
     meaning:
       "A node has the data directory of a cluster with no other member, and that overrules its flags. It shares no writes with the nodes that it was meant to join.",
-    seen: "The node lists only itself, though its command line in `/debug/vars` has `-bootstrap-expect`, or another cluster's leader calls it.",
+    seen: "The node lists only itself, though its command line in `/debug/vars` has `-bootstrap-expect`, or another cluster's leader calls it. From 10.8 on, rqlite shows no command line.",
     remedy:
       "Check the other nodes at their own URLs. Keep the cluster that has the data you need, and let the rest join it with new data directories."
   }
 })
 
+const mayHaveReapedVoter = (state: RqliteState): boolean =>
+  state.counters?.reaped === "anyNode" ||
+  (state.counters?.reaped !== undefined && (reapTimeoutOf(state) ?? "unset") !== "unset")
+
 const removalIn = ({ running }: RqliteView): ReadonlyArray<string> => {
-  if (running.some(({ last }) => last.counters?.reaped === "anyNode"))
+  if (running.some(({ last }) => mayHaveReapedVoter(last)))
     return ["was unreachable for longer than -raft-reap-node-timeout"]
   return running.some(({ last }) => last.counters?.hasLetLeave === true)
     ? ["stopped with -raft-cluster-remove-shutdown"]
@@ -253,7 +259,7 @@ const reaped = rule({
   page: {
     meaning:
       "`-raft-reap-node-timeout` or `-raft-cluster-remove-shutdown` has removed a node. An even number of voters is left, so probably nothing has taken its place.",
-    seen: "No list shows a node that was removed, but `/debug/vars` counts the removals.",
+    seen: "No list shows a node that was removed, but `/debug/vars` counts the removals. From 10.8 on, rqlite does not show `-raft-cluster-remove-shutdown`.",
     remedy: "Keep clients away from the removed node. Restart it with `-join`, or add another node."
   }
 })

@@ -24,7 +24,7 @@ const corrupt = rule({
     `${members.includes(facts.leader?.name ?? "") ? "the leader serves default reads, so they may fail at every node until another leads; " : ""}check the disk; ${replacing(facts, members)}`,
   page: {
     meaning: "A node's SQLite file is damaged. If that node leads, default reads may fail at every node.",
-    seen: `Each node runs \`PRAGMA quick_check\`. ${reading}`,
+    seen: `Each node runs \`PRAGMA quick_check\`. rqlite refuses that from 10.11.2 on: a platform's host then checks a copy of the file, and elsewhere only a query that meets the damage shows it. ${reading}`,
     remedy: "Check the node's disk, and replace the node. Keep a copy of its data."
   }
 })

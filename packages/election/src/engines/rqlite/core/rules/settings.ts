@@ -46,7 +46,7 @@ export const settingsDiffer = rule({
   page: {
     meaning:
       "The nodes differ in a setting that they should share. It is a problem for `-fk`, `PRAGMA foreign_keys` and the extensions, because a write can then succeed on one node and fail on another; and for the use of `-auth` and `-node-cert`. It is a note for `-auto-backup`, `-cdc-config`, `-http-verify-client`, `-raft-election-timeout` and `-raft-reap-node-timeout`, which mostly matter once another node leads.",
-    seen: "Coterie compares each node's `/status`, and its command line in `/debug/vars`. It cannot compare the users in the files of `-auth`.",
+    seen: "Coterie compares each node's `/status`, and before 10.8 its command line in `/debug/vars`. It cannot compare the users in the files of `-auth`.",
     remedy: "Start all nodes with the same flags and files. A restart also undoes a client's `PRAGMA foreign_keys`."
   }
 })
@@ -96,7 +96,7 @@ export const cannotRejoin = rule({
   page: {
     meaning:
       "The node removes itself from the cluster when it stops, and has no address at which to join again. `ok-to-stop` and `restart` refuse to stop it.",
-    seen: "Its command line in `/debug/vars` has `-raft-cluster-remove-shutdown`, but neither `-join` nor `-disco-mode`.",
+    seen: "Its command line in `/debug/vars` has `-raft-cluster-remove-shutdown`, but neither `-join` nor `-disco-mode`. From 10.8 on, rqlite shows no command line, so `check` lists this as unchecked.",
     remedy:
       "Add `-join` to its start command, and restart it with `--ignore rqlite.cannotRejoin`. Dropping the other flag is not enough, because the running process still has it."
   }

@@ -63,11 +63,13 @@ const flagsUnread = rule({
   level: "note",
   detect: lacking(({ isUnread }) => (isUnread === true ? ["copied flags"] : [])),
   summary: ({ example, named }) => `no voter of ${named} showed its command line to a new replica (${example})`,
-  remedy: "let the agents read /debug/vars, or set suppliesSettings on the host",
+  remedy:
+    "let the host add the flags, and set its suppliesSettings; before rqlite 10.8, or on etcd, let the agents read /debug/vars instead",
   page: {
-    meaning: "A new replica has none of its group's flags, unless its host added them.",
-    seen: "No voter responded to `GET /debug/vars` when the replica was started.",
-    remedy: "Let the agents read that route. If the host adds the flags itself, set its `suppliesSettings`."
+    meaning: "A new replica may lack its group's flags, unless its host added them.",
+    seen: "No voter showed its command line in `/debug/vars` when the replica was started. rqlite never does from 10.8 on.",
+    remedy:
+      "Let the host add the flags, and set its `suppliesSettings`. If a proxy hides that route, you can open it to the agents instead."
   }
 })
 

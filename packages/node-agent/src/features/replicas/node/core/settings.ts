@@ -25,7 +25,7 @@ export const recordFor = (
     flags,
     refused: isRefused ? suspects.map(({ kind, name }) => ({ name, isVital: kind === "vital" })) : before.refused,
     listeners: [...new Set([...before.listeners, ...(launch?.listeners ?? [])])],
-    isUnread: launch === undefined ? before.isUnread : flags === undefined
+    isUnread: launch === undefined ? before.isUnread : flags === undefined || launch.isPartial === true
   }
 }
 
