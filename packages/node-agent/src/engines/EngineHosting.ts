@@ -119,6 +119,19 @@ export interface UnsyncedSnapshots {
   readonly otherRisk?: string | undefined
 }
 
+/** What bounds a replica's log and history. */
+export interface Room {
+  /** Its group's `--max-size`. */
+  readonly maxBytes: number | undefined
+  readonly freeBytes: number
+}
+
+/**
+ * Compacts one process's log or history if it takes too much room. Returns whether it is growing so fast that the next
+ * call should follow soon. While the replica's files are small or unchanged, it sends no request.
+ */
+export type Compact = (room: Room) => Effect.Effect<boolean, string>
+
 /** How an engine's replicas are started, restored and recovered. */
 export interface EngineProcesses {
   /** The usual name of its server. */
@@ -179,6 +192,8 @@ export interface EngineProcesses {
   ): ReadonlyArray<string>
   /** For an engine whose files can be longer than its database. It may wait for as long as a write takes. */
   countSize?(replica: Replica): Effect.Effect<CountedSize, string>
+  /** For an engine whose log or history grows with the traffic. The host makes a new one after a failure. */
+  compactor?(replica: Replica, dataDirectory: string): Effect.Effect<Compact, string, Scope.Scope>
   /** A client can make it open any file that its process may. */
   readonly clientsNameFiles?: boolean
   /** Why a replica with this file of users would refuse this agent, or an agent with one of these user names. */

@@ -231,6 +231,7 @@ export const agentCases = [
     }),
     "the CA of group g has not reached a"
   ],
+  ["replicas.notCompacted", { node: "a", uncompacted: [{ group: "g", why: "no" }] }, "a cannot compact group g: no"],
   ["replicas.cannotConfine", { node: "a", cannotConfine: "install it" }, "a starts no confined replica: install it"],
   [
     "replicas.tenantUnconfined",

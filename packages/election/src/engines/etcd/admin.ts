@@ -12,6 +12,14 @@ const Alarm = Schema.Struct({ memberID: Schema.optional(Schema.String), alarm: S
 
 const Alarms = Schema.fromJsonString(Schema.Struct({ alarms: Schema.optional(Schema.Array(Alarm)) }))
 
+const Status = Schema.fromJsonString(
+  Schema.Struct({
+    header: Schema.Struct({ member_id: Schema.String, revision: Schema.String }),
+    leader: Schema.optional(Schema.String),
+    dbSizeInUse: Schema.FiniteFromString
+  })
+)
+
 /** Connects to one member until the scope closes. Each failure is a sentence. */
 export const openEtcdAdmin = Effect.fnUntraced(function* (endpoint: EtcdEndpoint) {
   const http = yield* makeEngineHttp({ engine: "etcd", responseBytesMax: 2 ** 24, isDirect: true })
@@ -45,6 +53,22 @@ export const openEtcdAdmin = Effect.fnUntraced(function* (endpoint: EtcdEndpoint
       )
     ),
     disarm: ({ alarm, memberID }: typeof Alarm.Type) => ask("maintenance/alarm", disarming(alarm, memberID)),
+    /** `usedBytes` leaves out the free pages. */
+    status: ask("maintenance/status").pipe(
+      Effect.flatMap((body) => Effect.mapError(Schema.decodeEffect(Status)(body), ({ message }) => message)),
+      Effect.map(({ dbSizeInUse, header, leader }) => ({
+        isLeader: leader === header.member_id,
+        revision: header.revision,
+        usedBytes: dbSizeInUse
+      }))
+    ),
+    /** Drops the history before this revision on all members. */
+    compact: (revision: string) =>
+      Effect.catchIf(
+        Effect.asVoid(ask("kv/compaction", { revision })),
+        (why) => why.includes("has been compacted"),
+        () => Effect.void
+      ),
     defragment: (timeout: Duration.Duration) => ask("maintenance/defragment", {}, timeout)
   }
 })

@@ -31,7 +31,18 @@ export const rqlite = defineEngine({
     account: {
       flag: "-auth",
       usersFile: (username, password, client) => {
-        const perms = ["status", "ready", "query", "leader-ops", "join", "join-read-only", "remove", "load", "backup"]
+        const perms = [
+          "status",
+          "ready",
+          "query",
+          "leader-ops",
+          "join",
+          "join-read-only",
+          "remove",
+          "load",
+          "backup",
+          "snapshot"
+        ]
         const forClient = { ...client, perms: ["status", "ready", "query", "execute", "backup"] }
         return `${JSON.stringify([{ username, password, perms }, forClient], undefined, 2)}\n`
       }

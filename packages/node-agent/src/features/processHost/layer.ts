@@ -22,9 +22,10 @@ import { localBackups } from "./backups/localBackups.ts"
 import { makeCheckFile } from "./checkFile.ts"
 import { makeCheckRestart } from "./checkRestart.ts"
 import { guardAgainstClones, watchClones } from "./clones.ts"
+import { compactReplicas } from "./compactReplicas.ts"
 import { type HostConfig, profilesOf } from "./config.ts"
 import { neverFull, whyWaiting } from "./core/fullDisk.ts"
-import { type Clone, hostRules } from "./core/rules.ts"
+import { type Clone, hostRules, type Uncompacted } from "./core/rules.ts"
 import { dataDisk } from "./directory/dataDisk.ts"
 import { followDirectory } from "./directory/followDirectory.ts"
 import { tendDisk } from "./directory/tendDisk.ts"
@@ -67,7 +68,7 @@ export const hostLayer = (config: HostConfig) =>
       yield* warnOfMachine(parts, yield* openStateFolder(config))
       yield* serveDisks(acceptDisk)
       const clones = yield* watchClones(config, guard, replicas)
-      yield* reportFindings(owner.node, parts, replicas, clones.known)
+      yield* reportFindings(owner.node, parts, replicas, clones.known, yield* compactReplicas(parts, replicas))
       yield* tendDisk(parts, replicas)
       const space = yield* watchSpace(parts, replicas, yield* openStateFolder(config))
       const diskFaults = async () => ({ isHung: parts.disk.hangs(), waitMillis: parts.disk.waitMillis(), ...space() })
@@ -133,7 +134,8 @@ const reportFindings = (
   node: string,
   { engine, profiles }: HostParts,
   { all, unreadable }: HostedReplicas,
-  known: Effect.Effect<ReadonlyArray<Clone>>
+  known: Effect.Effect<ReadonlyArray<Clone>>,
+  uncompacted: () => ReadonlyArray<Uncompacted>
 ) => {
   const cannotConfine = Effect.suspend(() => Effect.forEach(profiles.current().values(), profiles.sandboxOf)).pipe(
     Effect.match({ onSuccess: () => undefined, onFailure: ({ message }) => message })
@@ -152,7 +154,8 @@ const reportFindings = (
       unreadable: unreadable(),
       clones,
       cannotConfine: why,
-      unconfined: unconfined()
+      unconfined: unconfined(),
+      uncompacted: uncompacted()
     })
   }))
   return Status.use((status) => status.reportFindings("host", { read }))

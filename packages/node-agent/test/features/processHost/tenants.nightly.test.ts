@@ -1,4 +1,5 @@
 /** Confinement and a group's limit, on real engines. */
+import { randomBytes } from "node:crypto"
 import { existsSync, readFileSync, renameSync, statSync, writeFileSync } from "node:fs"
 
 import { httpAnswer, requireEngine, selfSigned } from "@coterie/tools-engines"
@@ -175,4 +176,53 @@ describe.for(etcdVersions)("the size of $name", (version) => {
     const counted = Number(/^etcd_mvcc_db_total_size_in_bytes (\S+)/m.exec(body)[1])
     assert.strictEqual((await node.stateOf(replica)).databaseBytes, counted)
   })
+})
+
+const foundWithLimit = async (node, maxBytes) => {
+  const replica = await node.host.prepare("acme", "a", { id: "id-a", profile: "default" })
+  await node.host.tenants.configure(replica, { maxBytes })
+  await node.host.founder.found(replica, { _tag: "empty" })
+  return replica
+}
+
+it.skipIf(!rqlite.available)("rqlite's log and WAL stay small while a tenant keeps replacing one row", async () => {
+  const node = await machine(rqlite, { flags: ["-raft-snap-int=1h"] })
+  const replica = await foundWithLimit(node, 8 * 2 ** 20)
+  await sql(replica, "execute", "CREATE TABLE doc AS SELECT 1 v")
+  const write = () => sql(replica, "execute", ["UPDATE doc SET v = ?", randomBytes(375_000).toString("base64")])
+  for (let count = 0; count < 160; count++) {
+    assert.include(await write(), '"rows_affected":1')
+    await until("a snapshot", () => statSync(node.pathOf(replica, "data/db.sqlite-wal")).size < 12 * 2 ** 20)
+  }
+  // Without compaction, it would have 60 MB.
+  assert.isBelow(statSync(node.pathOf(replica, "data/raft.db")).blocks * 512, 32 * 2 ** 20)
+  assert.deepInclude(await node.stateOf(replica), { isRunning: true, isOverLimit: false })
+})
+
+for (const engine of etcdVersions)
+  it.skipIf(!engine.available)(`the history of ${engine.name} is compacted before it fills the quota`, async () => {
+    const node = await machine(engine)
+    const { url } = await foundWithLimit(node, 16 * 2 ** 20)
+    const call = async (path, body) =>
+      JSON.parse((await httpAnswer(`${url}/v3/${path}`, { method: "POST", body: JSON.stringify(body) })).body)
+    const put = () => call("kv/put", { key: btoa("doc"), value: randomBytes(250_000).toString("base64") })
+    const first = { key: btoa("doc"), revision: (await put()).header.revision, count_only: true }
+    for (let count = 0; count < 160; count++) {
+      if (count === 16) assert.strictEqual((await call("kv/range", first)).count, "1")
+      assert.property(await put(), "header")
+      await until("room", async () => (await call("maintenance/status", {})).dbSizeInUse < 12 * 2 ** 20)
+    }
+    assert.include((await call("kv/range", first)).message, "compacted")
+  })
+
+it.skipIf(!rqlite.available)("the host finds a broken page in a copy of rqlite's live file", async () => {
+  const node = await machine(rqlite)
+  const replica = await node.found("a")
+  await sql(replica, "execute", "CREATE TABLE big AS SELECT zeroblob(100000)")
+  assert.isFalse(await node.host.isFileDamaged(replica))
+  await httpAnswer(`${replica.url}/snapshot`, { method: "POST" })
+  const file = node.pathOf(replica, "data/db.sqlite")
+  writeFileSync(file, readFileSync(file).fill(0xff, 4096, 8192), { flag: "r+" })
+  assert.isTrue(await node.host.isFileDamaged(replica))
+  assert.isFalse(existsSync(node.pathOf(replica, "check")))
 })

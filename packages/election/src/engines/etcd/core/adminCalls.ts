@@ -1,4 +1,4 @@
-/** The gRPC calls for etcd's users, alarms and defragmentation. Field numbers are those of `rpc.proto`. */
+/** The gRPC calls for etcd's users, alarms, compaction and defragmentation. Field numbers are those of `rpc.proto`. */
 import type { GrpcCalls } from "./etcdGrpc.ts"
 
 const fields = (holds: "text" | "uint64", ...names: Array<string>) =>
@@ -15,6 +15,7 @@ export const adminCalls: GrpcCalls = new Map([
   ["/v3/auth/user/add", call("Auth/UserAdd", fields("text", "name", "password"))],
   ["/v3/auth/user/changepw", call("Auth/UserChangePassword", fields("text", "name", "password"))],
   ["/v3/auth/user/grant", call("Auth/UserGrantRole", fields("text", "user", "role"))],
+  ["/v3/kv/compaction", call("KV/Compact", fields("uint64", "revision"))],
   ["/v3/maintenance/defragment", call("Maintenance/Defragment")],
   [
     "/v3/maintenance/alarm",

@@ -29,7 +29,8 @@ const header: Field = {
   name: "header",
   holds: new Map([
     [1, { name: "cluster_id", holds: "uint64" }],
-    [2, { name: "member_id", holds: "uint64" }]
+    [2, { name: "member_id", holds: "uint64" }],
+    [3, { name: "revision", holds: "uint64" }]
   ])
 }
 

@@ -18,7 +18,9 @@ import type { EtcdConfig } from "../config.ts"
 import { addAccount, gainAccess } from "./addAccount.ts"
 import { adminOf } from "./adminOf.ts"
 import { checkPages } from "./checkPages.ts"
+import { compactor, logFlags } from "./compactor.ts"
 import { nextRevision } from "./core/nextRevision.ts"
+import { gaugeOf } from "./gaugeOf.ts"
 import { commitLog, readLog, walPath } from "./logFiles.ts"
 import { lastRevisionIn, markCompacted } from "./revisionFile.ts"
 import { streamSnapshot } from "./streamSnapshot.ts"
@@ -64,6 +66,7 @@ export const etcdProcesses = (login: () => EtcdConfig, key: string): EngineProce
   withTenancy: (flags, { clientCaFile, maxBytes }) =>
     withValue(withValue(flags, "--trusted-ca-file", clientCaFile), "--quota-backend-bytes", maxBytes),
   countSize: ({ url }) => countSize({ engine: login(), key }, url),
+  compactor: ({ url }, data) => compactor({ engine: login(), key }, url, data),
   peersIn: (command) => entriesOf(command, "initial-cluster"),
   foundingPeers: (replica) => [`${replica.name}=${peerUrlOf(replica)}`],
   argumentsOf,
@@ -118,6 +121,7 @@ const argumentsOf = (replica: PlacedReplica, { peers, reason }: Start): Readonly
     `--initial-advertise-peer-urls=${peerUrl}`,
     `--initial-cluster=${peers.join(",")}`,
     ...(reason === "found" ? [`--initial-cluster-token=${replica.token}`] : ["--initial-cluster-state=existing"]),
+    ...logFlags(replica),
     ...replica.flags
   ]
 }
@@ -298,7 +302,3 @@ const clearAlarms = Effect.fnUntraced(function* (access: Access, url: string) {
   yield* Effect.forEach(alarms, admin.disarm)
   return [...names].map((name) => `cleared the backup's alarm ${name}; ${alarmAdvice[name] ?? "check the group"}`)
 }, Effect.scoped)
-
-/** The value of a metric without labels, or NaN if the release lacks it. */
-const gaugeOf = (metrics: string, name: string): number =>
-  Number(new RegExp(`^${name} (\\S+)$`, "m").exec(metrics)?.[1])

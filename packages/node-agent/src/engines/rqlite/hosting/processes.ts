@@ -24,6 +24,7 @@ import type {
 import { entriesOf, isSet, listenerFor, pathIn, valueOf, without, withValue } from "../../replicaFlags.ts"
 import type { RqliteConfig } from "../config.ts"
 import { checkPages, isFileDamaged } from "./checkPages.ts"
+import { compactor } from "./compactor.ts"
 import { completeSnapshot } from "./completeSnapshot.ts"
 import { backupProblem, headerBytes } from "./core/backupProblem.ts"
 import { unsyncedSnapshots } from "./core/unsyncedSnapshots.ts"
@@ -71,6 +72,7 @@ export const rqliteProcesses = (login: () => RqliteConfig, key: string): EngineP
     (isSet(flags, "join-as") ? undefined : usersProblem(text, login().username, key)),
   withTenancy: (flags, { clientCaFile }) => withValue(flags, "-http-ca-cert", clientCaFile),
   countSize: ({ url }) => countSize(url, { engine: login(), key }),
+  compactor: ({ url }, data) => Effect.sync(() => compactor(() => ({ engine: login(), key }), url, data)),
   // Clients name files in ATTACH and VACUUM INTO.
   clientsNameFiles: true,
   peersIn: (command) => entriesOf(command, "join"),

@@ -11,6 +11,11 @@ export interface Clone {
 export const describeClone = ({ clone, node, original }: Clone): string =>
   `two machines have the id ${node}: the one at ${clone} is taken for a clone of the one at ${original}, and runs no replica`
 
+export interface Uncompacted {
+  readonly group: string
+  readonly why: string
+}
+
 export interface HostFacts {
   readonly node: string
   /** Why the record in a replica's directory cannot be read. */
@@ -20,6 +25,7 @@ export interface HostFacts {
   readonly cannotConfine?: string | undefined
   /** The replicas that have a tenant's CA, and whose clients can read other groups' files. */
   readonly unconfined?: ReadonlyArray<{ readonly group: string; readonly profile: string }>
+  readonly uncompacted?: ReadonlyArray<Uncompacted>
 }
 
 const unreadableRecord = rule({
@@ -88,4 +94,20 @@ const tenantUnconfined = rule({
   }
 })
 
-export const hostRules = [unreadableRecord, clonedMachine, cannotConfine, tenantUnconfined]
+const notCompacted = rule({
+  code: "replicas.notCompacted",
+  level: "problem",
+  atStop: "tolerated",
+  detect: ({ node, uncompacted = [] }: HostFacts) =>
+    uncompacted.map(({ group, why }) => ({ members: [node], subject: group, why })),
+  summary: ({ members, subject, why }) => `${members[0]} cannot compact group ${subject}: ${why}`,
+  page: {
+    meaning:
+      "A replica's log or history has outgrown its room, and the host cannot compact it. rqlite's log may then fill the disk, and etcd refuses writes at its quota.",
+    seen: "The host's requests for a snapshot or a compaction have failed for 15 s.",
+    remedy:
+      "On rqlite, give the agents' user the permission `snapshot`, and run `coterie restart`. On etcd, that user needs the role `root`, and the disk needs room for the log."
+  }
+})
+
+export const hostRules = [unreadableRecord, clonedMachine, cannotConfine, tenantUnconfined, notCompacted]

@@ -15,6 +15,7 @@ export type SoundHost = Required<
     | "founder"
     | "restart"
     | "purge"
+    | "isFileDamaged"
     | "restartProblem"
     | "tenants"
     | "suppliesSettings"

@@ -1,0 +1,75 @@
+/**
+ * Compacts etcd's history before it fills the quota.
+ *
+ * `--auto-compaction-retention` goes by time, so a client that keeps replacing a few large values reaches the quota in
+ * between, and the group then refuses writes. So the leader's host compacts once half of the room that the last
+ * compaction left is used up.
+ */
+import { readdir } from "node:fs/promises"
+import { join } from "node:path"
+
+import { Effect } from "effect"
+
+import { attempt } from "../../../system/attempt.ts"
+import { fileUse } from "../../../system/fileUse.ts"
+import { type Access, askReplica } from "../../askReplica.ts"
+import type { Compact, PlacedReplica } from "../../EngineHosting.ts"
+import { valueOf } from "../../replicaFlags.ts"
+import { adminOf } from "./adminOf.ts"
+import { gaugeOf } from "./gaugeOf.ts"
+import { walPath } from "./logFiles.ts"
+
+/** For one process. */
+export const compactor = Effect.fnUntraced(function* (access: Access, url: string, dataDirectory: string) {
+  const admin = yield* adminOf(access, url)
+  const database = fileUse(join(dataDirectory, "member/snap/db"))
+  let quota = Number.NaN
+  let seen = { changedAt: 0, usedBytes: 0 }
+  /** The least that has been in use since the last compaction, which frees its pages bit by bit. */
+  let liveBytes = 0
+  const compact: Compact = Effect.fnUntraced(function* ({ freeBytes }) {
+    const { bytes, changedAt } = yield* database
+    if (changedAt === seen.changedAt || bytes < quotaBytesMin / 4) return false
+    // The flags may have changed since the process started.
+    if (Number.isNaN(quota))
+      quota = gaugeOf((yield* askReplica(access, `${url}/metrics`))?.body ?? "", "etcd_server_quota_backend_bytes")
+    // A negative quota means no limit.
+    if (!(quota > 0 && bytes >= quota / 4)) return false
+    const { isLeader, revision, usedBytes } = yield* admin.status
+    const isGrowing = usedBytes - seen.usedBytes > quota / 64
+    liveBytes = Math.min(liveBytes, usedBytes)
+    const isDue = isLeader && usedBytes - liveBytes >= Math.max((quota - liveBytes) / 2, quota / 64)
+    if (isDue) {
+      yield* requireRoomForLog(dataDirectory, quota, freeBytes)
+      yield* admin.compact(revision)
+      liveBytes = usedBytes
+    }
+    seen = { changedAt, usedBytes }
+    return isLeader && (isGrowing || isDue)
+  })
+  return compact
+})
+
+/** The smallest `--max-size`. */
+const quotaBytesMin = 2 ** 20
+
+const segmentBytes = 64_000_000
+
+/** Only the quota slows a client down whose writes are filling the disk with etcd's log, so it must then take effect. */
+const requireRoomForLog = Effect.fnUntraced(function* (dataDirectory: string, quota: number, freeBytes: number) {
+  const { length } = yield* attempt("list its log", () => readdir(join(dataDirectory, walPath)))
+  if (length > 3 && freeBytes < Math.min(quota, length * segmentBytes) + 2 * segmentBytes)
+    yield* Effect.fail("further writes would fill its disk with etcd's log; make room there")
+})
+
+/** etcd's default for the largest request. */
+const entryBytesMax = 1.5 * 2 ** 20
+
+/**
+ * etcd deletes its log only up to a snapshot, and by default takes one after 10,000 or 100,000 entries of any size.
+ * With these flags, the log of a group with a quota stays in proportion to it. A profile's own flags override them.
+ */
+export const logFlags = ({ flags }: PlacedReplica): ReadonlyArray<string> => {
+  const quota = Number(valueOf(flags, "quota-backend-bytes"))
+  return quota > 0 ? [`--snapshot-count=${Math.max(500, Math.round(quota / entryBytesMax))}`, "--max-wals=2"] : []
+}

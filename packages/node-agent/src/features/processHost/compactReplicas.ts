@@ -1,0 +1,65 @@
+/** Has each replica's engine compact its log or history before that stops the replica or its neighbours. */
+import { monotonicMillis } from "@coterie/membership"
+import { Effect, FiberMap, Schedule } from "effect"
+
+import { toSentence } from "../../hosting/replicaFailure.ts"
+import type { Uncompacted } from "./core/rules.ts"
+import type { Hosted, HostedReplicas } from "./hostedReplicas.ts"
+import { diskOf } from "./measure.ts"
+import { isAlive } from "./processes.ts"
+import type { HostParts } from "./replicaHome.ts"
+
+/** An engine refuses for a moment while it starts, elects or changes its members. */
+const failingMillisMin = 15_000
+
+/** After a burst of writes, the polls stay frequent for this long. */
+const alertMillis = 5000
+
+/** Runs until the scope closes. Returns a function that lists the replicas whose compaction keeps failing. */
+export const compactReplicas = Effect.fnUntraced(function* (
+  { disk, engine, keys }: HostParts,
+  replicas: HostedReplicas
+) {
+  const loops = yield* FiberMap.make<Hosted>()
+  const failures = new WeakMap<Hosted, { readonly why: string; readonly since: number; readonly at: number }>()
+  const space = yield* Effect.cachedWithTTL(diskOf(keys.directory), "400 millis")
+  const followProcess = Effect.fnUntraced(
+    function* (one: Hosted) {
+      const { home } = one
+      const { process } = home.record()
+      if (engine.compactor === undefined || !(yield* isAlive(process))) return void failures.delete(one)
+      const compact = yield* engine.compactor(home.record(), home.pathOf("data"))
+      let alertUntil = 0
+      while (replicas.find(home.record()) === one && home.record().process?.pid === process?.pid && disk.wasOpen()) {
+        const room = { maxBytes: home.record().tenancy?.maxBytes, freeBytes: (yield* space).freeBytes }
+        if (yield* compact(room)) alertUntil = (yield* monotonicMillis) + alertMillis
+        failures.delete(one)
+        yield* Effect.sleep((yield* monotonicMillis) < alertUntil ? 100 : 500)
+      }
+    },
+    Effect.scoped,
+    toSentence
+  )
+  const noteFailure = Effect.fnUntraced(function* (one: Hosted, why: string) {
+    const at = yield* monotonicMillis
+    failures.set(one, { why, since: failures.get(one)?.since ?? at, at })
+    yield* Effect.sleep("1 second")
+  })
+  const startLoops = Effect.gen(function* () {
+    if (!disk.wasOpen() || disk.hangs()) return
+    for (const one of replicas.all())
+      if (!one.home.record().isFounding && !FiberMap.hasUnsafe(loops, one))
+        yield* FiberMap.run(
+          loops,
+          one,
+          Effect.catch(followProcess(one), (why) => noteFailure(one, why))
+        )
+  })
+  if (engine.compactor !== undefined) yield* Effect.forkScoped(Effect.repeat(startLoops, Schedule.spaced("1 second")))
+  return (): ReadonlyArray<Uncompacted> =>
+    replicas.all().flatMap((one) => {
+      const failure = failures.get(one)
+      const isLasting = failure !== undefined && failure.at - failure.since >= failingMillisMin
+      return isLasting ? [{ group: one.home.record().group, why: failure.why }] : []
+    })
+})
