@@ -44,7 +44,7 @@ const RqliteHealth = Schema.Struct({
   hasForeignKeys: optional(Flag),
   vacuums: Flag,
   /** The flags that the status shows, in the words of the counters' `flags`. A default is "unset" or "off". */
-  flags: optional(Schema.Record(Text, optional(Text))),
+  flags: optional(Schema.Record(Text, Schema.UndefinedOr(Text))),
   /** Absent if rqlite could not query its database. */
   database: optional(Database)
 })
