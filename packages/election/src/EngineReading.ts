@@ -59,6 +59,10 @@ export const EngineMember = Schema.Struct({
   replication: Schema.optional(Schema.Struct({ source: Schema.String, lagBytes: Schema.optional(Schema.Finite) })),
   /** Changes with each start of its process. Absent while it is not responding, or if the engine does not report it. */
   runId: Schema.optional(Schema.String),
+  /** With `readsData`: the settings that a restart may forget, by name and without secrets. A restart names each change. */
+  settings: Schema.optional(Schema.Record(Schema.String, Schema.String)),
+  /** For some of `settings`, how well the value protects the data. A restart stops if a change lowers that number. */
+  protection: Schema.optional(Schema.Record(Schema.String, Schema.Finite)),
   /** Absent if the member responds. */
   silence: Schema.optional(MemberSilence),
   /**

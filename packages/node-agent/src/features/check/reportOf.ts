@@ -1,6 +1,6 @@
 /** From a judgement to the report of `coterie check`. */
 import type { EngineReading } from "@coterie/election"
-import { Effect } from "effect"
+import { Effect, Struct } from "effect"
 
 import { type CliFailure, usageError } from "../../cli/exit.ts"
 import { sentencesOf } from "../../core/sentencesOf.ts"
@@ -44,7 +44,7 @@ export const reportOf = Effect.fnUntraced(function* (
     muted,
     unchecked: [...reading.unchecked, ...unknownZones(reading)],
     unmeasured: [...unmeasured, ...(section?.unmeasured ?? [])],
-    members: reading.members,
+    members: reading.members.map(Struct.omit(["protection", "settings"])),
     losses,
     groups,
     okToStop

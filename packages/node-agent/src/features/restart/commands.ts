@@ -44,6 +44,10 @@ export const restartCommand = (features: ReadonlyArray<Feature>) =>
       ),
       acceptsLoss: onOff("accept-loss", "Accept the loss of data whose only replica is in memory"),
       acceptsUnchecked: acceptUnchecked,
+      acceptsUnsafeSettings: onOff(
+        "accept-unsafe-settings",
+        "Go on although a node comes back with a setting that endangers data, such as appendonly no"
+      ),
       ignored: waiveFlag,
       dryRun: onOff("dry-run", "Only print the order and the commands; exit code 5 if a node may not stop now"),
       cancel: onOff("cancel", "Forget an unfinished restart, so that the next restart starts from the beginning"),

@@ -1,6 +1,7 @@
 /** The questions to one server, and to one Sentinel. */
 import { Effect } from "effect"
 
+import { askConfig } from "../../valkey/driver/askConfig.ts"
 import { askUsers } from "../../valkey/driver/askUsers.ts"
 import type { ServerStatus } from "../../valkey/driver/ClusterSurvey.ts"
 import { hasRefused, readRefusals, sentinelClient, voteCommand } from "../../valkey/driver/core/aclLog.ts"
@@ -36,6 +37,7 @@ export const askServer = Effect.fnUntraced(function* (send: Send, address: strin
     fields,
     settings: settings === undefined ? undefined : readHealthSettings(settings),
     ...(isThorough && (yield* askUsers(ifGranted, settings))),
+    ...(isThorough && settings !== undefined && (yield* askConfig(ifGranted))),
     modules: [...readEquipment(info).modules.keys()],
     denied,
     ...(renamed.size > 0 && { renamed: [...renamed] }),

@@ -84,6 +84,8 @@ export const ServerStatus = Schema.Struct({
   fields: Values,
   /** The settings that the diagnosis reads; undefined when it refuses `CONFIG GET`. A secret is "set" or "unset". */
   settings: Schema.UndefinedOr(Values),
+  /** All of its settings, with secrets as above. Only with `countsKeys`. */
+  config: Schema.optional(Values),
   /** The names of its ACL users. Only with `countsKeys` and `+acl|users`. */
   users: Schema.optional(Names),
   /** By user. Only with `countsKeys`. Without `+acl|list`, it has only the default user's `requirepass`. */

@@ -2,6 +2,7 @@
 import { monotonicMillis } from "@coterie/membership"
 import { Duration, Effect } from "effect"
 
+import { askConfig } from "./askConfig.ts"
 import { askUsers } from "./askUsers.ts"
 import type { ClusterSurvey, Follower, ServerAnswer, SurveyedServer } from "./ClusterSurvey.ts"
 import { hasRefused, readRefusals } from "./core/aclLog.ts"
@@ -155,6 +156,7 @@ const askHealth = Effect.fnUntraced(function* (send: Send, address: string, id: 
     ...view,
     ...(stats !== undefined && { hiddenKeys: Math.max(0, Math.min(before, after) - served) }),
     ...(countsKeys && (yield* askUsers(ifGranted, settings))),
+    ...(countsKeys && settings !== undefined && (yield* askConfig(ifGranted))),
     ...(yield* askRefusals(ifGranted, info, countsKeys)),
     linksFrom: links.filter((link) => link.get("direction") === "from").map((link) => textOf(link.get("node"))),
     summary,

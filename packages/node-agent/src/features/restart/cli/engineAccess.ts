@@ -77,6 +77,7 @@ const howToGoOn =
       request.allowsDowntime ? ["--allow-downtime"] : [],
       request.acceptsLoss ? ["--accept-loss"] : [],
       unchecked,
+      request.acceptsUnsafeSettings === true ? ["--accept-unsafe-settings"] : [],
       request.ignored.flatMap((code) => ["--ignore", code])
     ].flat()
     const commands = [

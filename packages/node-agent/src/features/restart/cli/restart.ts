@@ -40,6 +40,7 @@ export interface RestartArguments {
   readonly allowsDowntime: boolean
   readonly acceptsLoss: boolean
   readonly acceptsUnchecked: boolean
+  readonly acceptsUnsafeSettings: boolean
   readonly ignored: ReadonlyArray<string>
   readonly dryRun: boolean
   readonly cancel: boolean
@@ -178,7 +179,7 @@ const withAgents = Effect.fnUntraced(function* (wanted: RestartArguments, method
 
 /** The names of the nodes, and the run that starts from a given progress. */
 const prepare = Effect.fnUntraced(function* <Needs>(wanted: RestartArguments, method: Method<Needs>, first: View) {
-  const { acceptsLoss, acceptsUnchecked, allowsDowntime, ignored, wait: limit } = wanted
+  const { acceptsLoss, acceptsUnchecked, acceptsUnsafeSettings, allowsDowntime, ignored, wait: limit } = wanted
   const waived = (seen: View): View => ({ ...seen, reading: waiveIgnored(seen.reading, ignored) })
   const view = waived(first)
   if (view.nodes.length === 0)
@@ -198,7 +199,11 @@ const prepare = Effect.fnUntraced(function* <Needs>(wanted: RestartArguments, me
       limit,
       view,
       progress,
-      request: requestOf({ by, allowsDowntime, acceptsLoss, acceptsUnchecked, ignored }, progress, view)
+      request: requestOf(
+        { by, allowsDowntime, acceptsLoss, acceptsUnchecked, acceptsUnsafeSettings, ignored },
+        progress,
+        view
+      )
     }
   }
   return { names: [...commands.keys()], runFrom }

@@ -11,6 +11,7 @@ import { diagnose } from "../../../engines/core/diagnose.ts"
 import { titleOf } from "../../../engines/core/leadership.ts"
 import { findingsOf } from "../../../engines/core/okToStop.ts"
 import type { Move } from "../../../engines/HandOver.ts"
+import { changedSettings } from "../core/changedSettings.ts"
 import { sampleOf } from "../core/checkData.ts"
 import { failureLines, findingLines } from "../core/failureLines.ts"
 import { usualReturnMillis, waitedMillis } from "../core/knownFaults.ts"
@@ -41,6 +42,8 @@ export interface Run<R> {
   runIds?: Readonly<Record<string, string>>
   /** The summaries of the findings that it has printed while it waited. */
   shownCauses?: ReadonlyArray<string>
+  /** The changed settings that it has printed. */
+  shownSettings?: ReadonlySet<string>
   /** What the agents know. */
   progress: RestartProgress
 }
@@ -115,6 +118,7 @@ const decide = Effect.fnUntraced(function* <R>(run: Run<R>) {
   // Why a node is overdue may show only in its certificates or its data.
   const isReturning = result !== undefined && waitedMillis(samples, result.endedAtMillis) < usualReturnMillis
   yield* look(run, isReturning ? "fresh" : "thorough")
+  yield* noteChangedSettings(run)
   const step = nextStep(run.request, run.view)
   if (step._tag === "Wait")
     return yield* new NotYet({
@@ -137,6 +141,13 @@ const decide = Effect.fnUntraced(function* <R>(run: Run<R>) {
   }
   if (step._tag === "Run") yield* run.access.confirm?.(step.turn, run.request, run.view) ?? Effect.void
   return step
+})
+
+const noteChangedSettings = Effect.fnUntraced(function* <R>(run: Run<R>) {
+  const { shownSettings = new Set() } = run
+  const sentences = changedSettings(run.request, run.view.reading).map(({ sentence }) => sentence)
+  run.shownSettings = new Set([...shownSettings, ...sentences])
+  for (const sentence of sentences) if (!shownSettings.has(sentence)) yield* note(printable(`  note: ${sentence}`))
 })
 
 /** The lines of those causes that have not been printed yet. */
@@ -255,6 +266,10 @@ const runCommands = Effect.fnUntraced(function* <R>(run: Run<R>, { forfeited, me
   if (Result.isFailure(saved)) return yield* save(run, {})
   run.request = {
     ...run.request,
+    stoppedMembers: [
+      ...(run.request.stoppedMembers ?? []),
+      ...view.reading.members.filter(({ name, settings }) => members.includes(name) && settings !== undefined)
+    ],
     result: { before, groups: view.reading.groups, forfeited, seenDown: silentIn(view) }
   }
   // An engine without run ids may go down and come back while the command runs. A primary's keys are counted until it stops.

@@ -1,5 +1,5 @@
 /** The input of a restart's decisions: the operator's request, and a view of the engine. */
-import type { EngineReading, ReplicaCopy, ReplicaGroup } from "@coterie/election"
+import type { EngineMember, EngineReading, ReplicaCopy, ReplicaGroup } from "@coterie/election"
 
 import type { RestartNode } from "../responses.ts"
 import type { Scope } from "./commandsFor.ts"
@@ -20,10 +20,13 @@ export interface RestartRequest {
   readonly allowsDowntime: boolean
   readonly acceptsLoss: boolean
   readonly acceptsUnchecked: boolean
+  readonly acceptsUnsafeSettings?: boolean | undefined
   /** The codes of the findings that the operator accepts. */
   readonly ignored: ReadonlyArray<string>
   /** The reading with which this run began. Each turn's outcome is compared with it. */
   readonly baseline: EngineReading
+  /** The members of this run's turns, as they were just before their commands. */
+  readonly stoppedMembers?: ReadonlyArray<EngineMember> | undefined
   /** Whether a turn has ended in this run. */
   readonly hasTakenTurn?: boolean | undefined
   /** By the group's title, the leader to which it has yet to return. */

@@ -7,6 +7,7 @@ import { ranksFirst, titleOf } from "../../../engines/core/leadership.ts"
 import { lostFollowers } from "../../../engines/core/mayLead.ts"
 import { handoverOf, unreadFacts } from "../../../engines/core/unreadFacts.ts"
 import type { Move } from "../../../engines/HandOver.ts"
+import { unsafeSettings } from "./changedSettings.ts"
 import { checkData } from "./checkData.ts"
 import { atBest } from "./foresee.ts"
 import { knownFaults, waitedMillis } from "./knownFaults.ts"
@@ -64,14 +65,15 @@ const approachTurn = (request: RestartRequest, view: View): RestartStep => {
 /** Undefined if the cluster is no worse than at the start. */
 const compare = (request: RestartRequest, { reading }: View): RestartStep | undefined => {
   const faults = newFaults(request, reading)
-  if (faults.length === 0) return undefined
+  const unsafe = unsafeSettings(request, reading)
+  if (faults.length === 0) return unsafe.length === 0 ? undefined : { _tag: "Abort", reasons: unsafe }
   const lasting = faults.filter(({ hasLasted }) => hasLasted)
   if (lasting.length === 0) return wait(...faults.map(({ sentence }) => `new since the restart began: ${sentence}`))
   const reasons = lasting.map(({ sentence, waiver }) =>
     [`new since the restart began: ${sentence}`, waiver ?? []].flat().join("; ")
   )
   const wayOut = `fix this before you go on, because the next run takes it for an old problem; if a new setting has caused it, correct the setting and restart ${fewOf(request.done)} again`
-  return { _tag: "Abort", reasons: [...reasons, wayOut] }
+  return { _tag: "Abort", reasons: [...reasons, wayOut, ...unsafe] }
 }
 
 const hasBegun = ({ done, turn }: RestartRequest): boolean => done.length > 0 || turn !== undefined

@@ -8,7 +8,7 @@ import type { RestartRequest, View } from "./RestartRequest.ts"
 
 /** What the operator's flags say. */
 export type Terms = Pick<RestartRequest, "acceptsLoss" | "acceptsUnchecked" | "allowsDowntime" | "by"> &
-  Partial<Pick<RestartRequest, "ignored">>
+  Partial<Pick<RestartRequest, "acceptsUnsafeSettings" | "ignored">>
 
 /**
  * A turn at which an earlier run stopped is only waited for if its command succeeded and its nodes have restarted.

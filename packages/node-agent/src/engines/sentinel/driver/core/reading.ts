@@ -2,6 +2,7 @@
 import type { EngineMember, EngineReading, ReplicaCopy, ReplicaGroup } from "@coterie/election"
 import { applyRules, shellWord } from "@coterie/election/rules"
 
+import { settingsOf } from "../../../valkey/driver/core/allSettings.ts"
 import { gapMillis } from "../../../valkey/driver/core/clusterReading.ts"
 import { keyCountsOf } from "../../../valkey/driver/core/facts/keyCounts.ts"
 import { mayLackKeys } from "../../../valkey/driver/core/facts/keyGaps.ts"
@@ -76,6 +77,7 @@ const serverMember = (facts: SentinelFacts, server: WatchedServer): EngineMember
       zone: answer.summary.zone,
       version: answer.summary.version,
       runId: fieldOf(answer, "run_id"),
+      ...settingsOf(answer),
       storage: { usedBytes: answer.summary.usedBytes, limitBytes: answer.summary.maxBytes }
     }),
     ...(silence && { silence, ...aboutSilent(facts, server) }),

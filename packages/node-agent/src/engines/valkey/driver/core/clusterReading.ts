@@ -3,6 +3,7 @@ import type { EngineMember, EngineReading, MemberSilence, ReplicaCopy, ReplicaGr
 import { applyRules } from "@coterie/election/rules"
 
 import type { ClusterSurvey, Inspection } from "../ClusterSurvey.ts"
+import { settingsOf } from "./allSettings.ts"
 import { mayRunElsewhere } from "./facts/addresses.ts"
 import { isCutOff, isReachedByPeers, isSuspected, lacksVoters } from "./facts/bus.ts"
 import type { ClusterFacts, ClusterServer, ClusterShard } from "./facts/ClusterFacts.ts"
@@ -77,6 +78,7 @@ const memberOf = (facts: ClusterFacts, server: ClusterServer): EngineMember => {
     ...(answer && {
       version: answer.summary.version,
       runId: fieldOf(answer, "run_id"),
+      ...settingsOf(answer),
       storage: { usedBytes: answer.summary.usedBytes, limitBytes: answer.summary.maxBytes }
     }),
     ...(silence && {
