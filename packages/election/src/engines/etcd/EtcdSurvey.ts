@@ -54,6 +54,8 @@ const EtcdMetrics = Schema.Struct({
   descriptorShare: optional(Figure),
   /** Since its start. */
   syncs: Syncs,
+  /** What the process has written to that log. */
+  loggedBytes: optional(Figure),
   /** The same a moment later. They are read again only if many were slow. */
   laterSyncs: optional(Syncs),
   /** Whether it is connected to a peer, by id. A peer that it has never reached is missing. */

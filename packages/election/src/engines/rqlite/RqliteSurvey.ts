@@ -23,6 +23,7 @@ const Database = Schema.Struct({
 const RqliteHealth = Schema.Struct({
   raftAddress: optional(Text),
   leaderAddress: optional(Text),
+  directory: optional(Text),
   /** Why the last lookup of `-disco-mode dns` or `dns-srv` failed. */
   discoveryError: optional(Text),
   hasPeerTls: Flag,

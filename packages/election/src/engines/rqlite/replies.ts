@@ -62,7 +62,8 @@ const OpenStore = Schema.Struct({
   auto_vacuum: Schema.optionalKey(Schema.Unknown),
   sqlite3: Schema.optionalKey(Schema.NullOr(Database)),
   election_timeout: Text,
-  reap_timeout: Text
+  reap_timeout: Text,
+  dir: Text
 })
 
 /** All that a node says before its store is open. */
@@ -179,6 +180,7 @@ const healthOf = (
 ): RqliteHealth => ({
   raftAddress: store.addr,
   leaderAddress: store.leader.addr,
+  directory: store.dir,
   discoveryError: disco?.last_error,
   hasPeerTls: mux.tls === "enabled",
   uptimeMillis: goDurationMillis(uptime),

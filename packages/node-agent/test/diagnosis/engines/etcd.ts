@@ -57,6 +57,9 @@ export const etcdSuite: Suite = {
   },
   edits: {
     ...sharedEdits("etcd"),
+    "data-in-tmp": ["etcd/healthy", inEachSurvey(({ data }) => (data.flags[0][1]["data-dir"] = "/tmp/etcd"))],
+    "no-fsync": ["etcd/healthy", inEachSurvey(({ data }) => (data.flags[0][1]["unsafe-no-fsync"] = "on"))],
+    "no-fsync-in-the-environment": withMetrics({ syncs: { count: 0, slow: 0, stalled: 0 }, loggedBytes: 688 }),
     "peer-certificate-lacks-usage": ["etcd/healthy-with-peer-tls", withPeerCertificate(() => ({ lacksUsage: true }))],
     "peer-certificate-of-another-ca": ["etcd/healthy-with-peer-tls", withPeerCertificate(() => ({ signer: "other" }))],
     "peer-certificate-not-valid-yet": [

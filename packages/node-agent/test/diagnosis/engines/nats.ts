@@ -42,6 +42,8 @@ const ofHealthy: Record<string, Edit> = {
     const moved = JSON.stringify(look.contacts).replaceAll("127.0.1.2:", "127.0.1.1:")
     look.contacts = JSON.parse(moved)
   },
+  "default-store": (answers) => (jsz(answers).config.store_dir = "/tmp/nats/jetstream"),
+  "rare-syncs": ({ look }) => look.system.jetStream.forEach(({ data }) => (data.config.sync_interval = 3600e9)),
   "no-raft-group": eachCopy((copy, name) => (copy.cluster = { leader: name })),
   "too-few-replicas": eachCopy(({ config }) => (config.num_replicas = 5)),
   "damaged-files": eachCopy(({ state }, name) => name === "n2" && (state.lost = { msgs: [1] })),

@@ -34,6 +34,7 @@ export const rqliteSuite: Suite = {
     "long-write": healthy(({ change, leader }) =>
       change(leader, (state) => Object.assign(state, { health: null, log: null }))
     ),
+    "data-in-tmp": atOther(({ health }) => (health.directory = "/tmp/rqlite")),
     "not-ready": atOther(({ health }) => (health.isReady = false)),
     "database-unreadable": atOther(({ health }) => (health.database = null)),
     "wal-deleted": atOther(({ health }) => (health.database.lacksWal = true)),

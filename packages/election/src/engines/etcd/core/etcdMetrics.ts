@@ -37,6 +37,10 @@ export const readEtcdMetrics = (text: string, date = ""): EtcdMetrics | undefine
     quotaBytes: value("etcd_server_quota_backend_bytes"),
     descriptorShare: open === undefined || limit === undefined ? undefined : open / limit,
     syncs: { count, slow: syncsOver("0.256"), stalled: syncsOver("1.024") },
+    loggedBytes:
+      value("etcd_disk_wal_fsync_duration_seconds_count") === undefined
+        ? undefined
+        : value("etcd_disk_wal_write_bytes_total"),
     peers: new Map([...peers].map(([, peer = "", active]) => [peer, Number(active) > 0])),
     receivedBytes: byPeer("peer_received_bytes_total"),
     failedSnapshots: byPeer("snapshot_send_failures"),

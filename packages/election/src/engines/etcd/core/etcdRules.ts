@@ -9,6 +9,7 @@ import { mixedVersions } from "../../raft/core/rules/versions.ts"
 import { recovery } from "./advice.ts"
 import type { EtcdFacts } from "./EtcdFacts.ts"
 import { diverged } from "./rules/data.ts"
+import { durabilityRules } from "./rules/durability.ts"
 import { flagRules } from "./rules/flags.ts"
 import { memberRules } from "./rules/membership.ts"
 import { peerPortRules } from "./rules/peerPorts.ts"
@@ -26,6 +27,7 @@ export const etcdRules: ReadonlyArray<Rule<EtcdFacts>> = [
   ...memberRules,
   ...resourceRules,
   ...flagRules,
+  ...durabilityRules,
   ...certificateRules("etcd"),
   notMember("etcd", recovery),
   ...addressRules("etcd"),

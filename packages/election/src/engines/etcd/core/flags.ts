@@ -27,7 +27,10 @@ export const flagsOf = (words: ReadonlyArray<string>): Readonly<Record<string, s
     name: "value",
     "initial-cluster": "value",
     "initial-advertise-peer-urls": "value",
-    "force-new-cluster": "switch"
+    "force-new-cluster": "switch",
+    "unsafe-no-fsync": "switch",
+    "data-dir": "value",
+    "wal-dir": "value"
   })
   // The type of the tokens is followed by the files of their keys.
   return token === undefined ? flags : { ...flags, "auth-token": token.replace(/,.*/s, "") }

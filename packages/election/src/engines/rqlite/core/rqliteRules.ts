@@ -5,6 +5,7 @@ import { certificateRules } from "../../raft/core/rules/certificates.ts"
 import { notMember } from "../../raft/core/rules/identity.ts"
 import { linkDown } from "../../raft/core/rules/links.ts"
 import { peerCertificateExpires, peerCertificateHost } from "../../raft/core/rules/peerCertificates.ts"
+import { temporaryData } from "../../raft/core/rules/temporaryData.ts"
 import { mixedVersions } from "../../raft/core/rules/versions.ts"
 import type { RqliteFacts } from "./RqliteFacts.ts"
 import { clusterRules, dialsItself, recovery } from "./rules/cluster.ts"
@@ -24,6 +25,9 @@ export const rqliteRules: ReadonlyArray<Rule<RqliteFacts>> = [
   settingsDiffer,
   flagOverruled,
   cannotRejoin,
+  temporaryData("rqlite", "`check` finds the directory in `/status`.", ({ data, running }: RqliteFacts) =>
+    data === undefined ? [] : running.map(({ last, name }) => ({ name, directory: last.health?.directory }))
+  ),
   ...certificateRules("rqlite"),
   ...idRules,
   notMember("rqlite", recovery),

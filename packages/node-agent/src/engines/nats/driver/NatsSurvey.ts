@@ -91,6 +91,8 @@ export const NatsSurvey = Schema.Struct({
   /** By the clock here, in ms since 1970. */
   atMillis: Schema.Finite,
   look: NatsLook,
+  /** It was taken with `readsData`, as by `check`. */
+  isThorough: Schema.optional(Schema.Boolean),
   /** Only while servers or routes are missing, or to read the routes' certificates. */
   search: Schema.optional(PortSearch),
   /** A second reading one second later, if the first cannot tell a fault from a change that is in progress. */

@@ -21,6 +21,7 @@ export interface NatsFacts extends Look, PeerFacts {
   readonly meta: Asset | undefined
   /** The streams that have a leader, by name. */
   readonly ledStreams: ReadonlyMap<string, StreamAsset>
+  readonly isThorough: boolean
   /** No server is set up for JetStream. */
   readonly isCore: boolean
   /** The members that should run JetStream, and run without it. */
@@ -45,6 +46,7 @@ export const factsOf = ({ atMillis, later, search, ...survey }: NatsSurvey, name
   return {
     ...look,
     nowMillis: atMillis,
+    isThorough: survey.isThorough === true,
     members,
     assets,
     meta,

@@ -37,14 +37,14 @@ export const makeInspect = (driver: Driver): NonNullable<ConsensusGroups["Servic
       if (refusal !== undefined)
         return yield* new (refusal.isOfLogin ? Unauthorized : Unavailable)({ detail: refusal.detail })
       const atMillis = yield* Clock.currentTimeMillis
-      const first = judge({ atMillis, look })
+      const first = judge({ atMillis, look, isThorough: readsData })
       const plan = planSearch(look, first, readsData)
       const search = plan && (yield* searchPorts(plan, yield* left))
       const later =
         needsSecondLook(first) && Duration.toMillis(yield* left) > 2 * gapMillis
           ? yield* Effect.delay(looking, gapMillis)
           : undefined
-      const survey: NatsSurvey = { atMillis, look, search, later }
+      const survey: NatsSurvey = { atMillis, look, isThorough: readsData, search, later }
       onAnswers?.(Schema.encodeSync(Schema.toCodecJson(NatsSurvey))(survey))
       const reading = (search ?? later) === undefined ? first : judge(survey)
       memory = remember(memory, look, reading, startMillis)

@@ -6,6 +6,7 @@ import { apiRules } from "./api.ts"
 import { certificateRules } from "./certificates.ts"
 import { consumerRules } from "./consumers.ts"
 import { copyRules } from "./copies.ts"
+import { durabilityRules } from "./durability.ts"
 import { unhealthy } from "./health.ts"
 import { limitRules } from "./limits.ts"
 import { linkRules } from "./links.ts"
@@ -26,5 +27,6 @@ export const natsRules: ReadonlyArray<Rule<NatsFacts>> = [
   ...streamRules,
   ...copyRules,
   ...consumerRules,
-  ...settingRules
+  ...settingRules,
+  ...durabilityRules
 ]
