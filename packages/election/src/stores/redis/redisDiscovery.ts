@@ -3,6 +3,7 @@ import { Effect, Schema } from "effect"
 
 import { type Unauthorized, Unavailable } from "../../ConsensusGroups.ts"
 import type { Connect } from "./redisConnections.ts"
+import { noOffsets } from "./redisScript.ts"
 import type { RedisPlace } from "./redisUrl.ts"
 import type { Vote, Witnesses } from "./redisWitnesses.ts"
 
@@ -38,6 +39,7 @@ export const makeFindPrimary = (place: RedisPlace, connect: Connect, { ask, askM
     const send = connect(address, login)
     const info = String(yield* send("INFO"))
     yield* refuseEviction(address, info)
+    if (hidesOffsets(info)) return yield* new Unavailable({ detail: `${address}: ${noOffsets}` })
     if (sentinel !== undefined) return { ...found, witnesses: Effect.succeed(addresses) }
     if (info.includes("cluster_enabled:1")) {
       const primaries = yield* primariesAt(address)
@@ -67,8 +69,18 @@ const primariesIn = (slots: unknown, asked: string) => {
   })
 }
 
+/** Dragonfly may list its replicas only at its admin port. The script checks the same, for a replica that comes later. */
+const hidesOffsets = (info: string): boolean =>
+  /^slave\d+:(?!.*offset=)/m.test(info) || (/^dragonfly_version:/m.test(info) && /^connected_slaves:[1-9]/m.test(info))
+
 /** An evicted lease would let a new process lead at once. It has no expiry, so the `volatile-*` policies spare it. */
 const refuseEviction = (server: string, info: string): Effect.Effect<void, Unavailable> => {
+  if (/^maxmemory_policy:eviction\s/m.test(info))
+    return Effect.fail(
+      new Unavailable({
+        detail: `${server}: the policy eviction may evict the lease; start Dragonfly without --cache_mode`
+      })
+    )
   const [, policy] = /^maxmemory_policy:(allkeys-\w+)/m.exec(info) ?? []
   if (policy === undefined || /^maxmemory:0\s/m.test(info)) return Effect.void
   const detail = `${server}: ${policy} may evict the lease; set maxmemory-policy to noeviction or a volatile-* policy`

@@ -1,5 +1,5 @@
 /** Runs the lease's script at the primary, and confirms that its writes count. */
-import { Effect } from "effect"
+import { Clock, Effect } from "effect"
 
 import { type ProtocolViolation, type Unauthorized, Unavailable } from "../../ConsensusGroups.ts"
 import { batched } from "../batched.ts"
@@ -7,7 +7,7 @@ import { witnessesOfNewServer } from "./core/redisLease.ts"
 import type { CheckAddress, Connect } from "./redisConnections.ts"
 import { makeFindPrimary, type Primary } from "./redisDiscovery.ts"
 import { makeAwaitReplicas } from "./redisReplicas.ts"
-import { leaseScript, type Notes, readReply, type ScriptReply } from "./redisScript.ts"
+import { leaseScript, noOffsets, type Notes, readReply, type ScriptReply } from "./redisScript.ts"
 import type { RedisPlace } from "./redisUrl.ts"
 import { describeVote, makeWitnesses, redirection } from "./redisWitnesses.ts"
 
@@ -71,12 +71,13 @@ export const makeRedisPrimary = (
   const runAt = Effect.fnUntraced(function* (at: Primary, { key, known, words }: Call, importer?: string) {
     const address = importer ?? at.address
     const send = connect(address, place.login)
+    const nowMillis = yield* Clock.currentTimeMillis
     const evaluate = (named = "") =>
       // Sent together: `ASKING` holds for the connection's next command only.
       Effect.all(
         [
           importer === undefined ? Effect.void : send("ASKING"),
-          send("EVAL", leaseScript, 1, key, at.configEpoch, named, ...words)
+          send("EVAL", leaseScript, 1, key, at.configEpoch, named, nowMillis, ...words)
         ],
         { concurrency: 2 }
       ).pipe(Effect.flatMap(([, reply]) => readReply(reply, known)))
@@ -110,5 +111,8 @@ export const makeRedisPrimary = (
       })
     )
   })
-  return (call: Call): Effect.Effect<Answered, Failure> => forgetOnError(run(call))
+  return (call: Call): Effect.Effect<Answered, Failure> =>
+    Effect.tapError(forgetOnError(run(call)), ({ message }) =>
+      Effect.sync(() => (hasHadReplica ||= message.includes(noOffsets)))
+    )
 }

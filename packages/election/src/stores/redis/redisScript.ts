@@ -5,9 +5,14 @@ import { ProtocolViolation } from "../../ConsensusGroups.ts"
 import type { LeaseNote } from "../LeaseStore.ts"
 import type { RedisReading } from "./core/redisLease.ts"
 
+/** Without the offsets, a replica that is still loading looks like one that can confirm a write, or like none. */
+export const noOffsets =
+  "the server reports no offsets for its replicas, like Dragonfly, so no write can be confirmed; use Redis, Valkey, or a server without replicas"
+
 /**
- * Arguments: the Sentinels' configuration epoch; the server that the witnesses have named to the caller; the operation;
- * the time of the notes that the caller remembers; those notes if the server has lost them; the operation's own.
+ * Arguments: the Sentinels' configuration epoch; the server that the witnesses have named to the caller; the caller's
+ * clock; the operation; the time of the notes that the caller remembers; those notes if the server has lost them; the
+ * operation's own.
  *
  * The field `server` has the replication id of the last takeover or renewal, and `named` has that id with the
  * configuration epoch; a lease that an earlier release has stored has only `server`. A release sets neither: it may
@@ -20,19 +25,24 @@ import type { RedisReading } from "./core/redisLease.ts"
  * promotion shows in `master_replid2` as well, which `CONFIG RESETSTAT` does not reset.
  *
  * Numbers stay text where they can, because Lua prints only 14 digits. Epochs and the notes' time rise with the
- * server's clock, in ms.
+ * server's clock, in ms. If a script cannot read that clock, the caller's stands in.
  */
 export const leaseScript = `
 local info = redis.call('INFO', 'replication')
 if not info:find('role:master', 1, true) then return redis.error_reply('READONLY this server is a replica') end
 local function get(field) return redis.call('HGET', KEYS[1], field) or '' end
 local function set(...) redis.call('HSET', KEYS[1], ...) end
-local runId = redis.call('INFO', 'server'):match('run_id:(%x+)')
+local about = redis.call('INFO', 'server')
+local hasReplicas = info:find('connected_slaves:[1-9]')
+if hasReplicas and not info:find('slave0:[^\\n]*offset=') and (info:find('slave0:') or about:find('dragonfly_version:')) then
+  return redis.error_reply('ERR ${noOffsets}')
+end
+local runId = about:match('run_id:(%x+)')
 local received = redis.call('INFO', 'stats'):match('total_net_repl_input_bytes:(%d+)')
 local function processAs(id) return id .. '/' .. (runId or '') .. '/' .. (received or '') end
 local isUnchanged = runId and received and info:find('master_replid2:0+%s') and get('process') == processAs(get('server'))
 local replid = info:match('master_replid:(%x+)')
-local configEpoch, named = table.remove(ARGV, 1), table.remove(ARGV, 1)
+local configEpoch, named, callerMillis = table.remove(ARGV, 1), table.remove(ARGV, 1), table.remove(ARGV, 1)
 local server = (isUnchanged and get('server') or replid) .. '/' .. configEpoch
 local operation, knownAt, known = ARGV[1], ARGV[2], ARGV[3]
 local function stamp()
@@ -40,10 +50,12 @@ local function stamp()
   set('server', replid, 'named', server, 'process', processAs(replid))
 end
 local function number(field) return tonumber(get(field)) or 0 end
-local function rising(least)
-  local time = redis.call('TIME')
-  return string.format('%.0f', math.max(least, time[1] * 1000 + math.floor(time[2] / 1000)))
+local function millis()
+  local time = redis.pcall('TIME')
+  if time[1] then return time[1] * 1000 + math.floor(time[2] / 1000) end
+  return tonumber(about:match('server_time_usec:(%d+)%d%d%d') or callerMillis)
 end
+local function rising(least) return string.format('%.0f', math.max(least, millis())) end
 local function writtenAt()
   return get('named'):sub(1, 40) == get('server') and get('named') or get('server') .. '/' .. configEpoch
 end

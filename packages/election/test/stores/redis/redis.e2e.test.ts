@@ -461,6 +461,35 @@ describe.skipIf(!requireEngine("redis", "a store in one Redis").available)("a st
     }).pipe(Effect.scoped)
   )
 
+  it.live("gets a leader with a rising token from a server that refuses TIME", () =>
+    Effect.gen(function* () {
+      const { url } = yield* start('rename-command TIME ""')
+      const before = Date.now()
+      assert.isAtLeast((yield* take(yield* open(url), "timeless", "a")).epoch, before)
+    }).pipe(Effect.scoped)
+  )
+
+  it.live.each([
+    ["maxmemory_policy:noeviction", "maxmemory_policy:eviction\r\n", "may evict the lease"],
+    ["connected_slaves:0\r\nmaster_failover_state:no", "connected_slaves:1\r\nslave0:state=online,lag=", "no offsets"]
+  ])("refuses a server that answers INFO like Dragonfly: %j", ([real, imitated, expected]) =>
+    Effect.gen(function* () {
+      const { url } = yield* start()
+      const [port] = yield* Effect.promise(() => freePorts(1))
+      const rewrite = async function* (chunks) {
+        for await (const chunk of chunks) yield String(chunk).replace(real, imitated.padEnd(real.length, "0"))
+      }
+      const relay = createServer((client) =>
+        pipeline(client, connect(Number(new URL(url).port), "127.0.0.1"), rewrite, client, () => {})
+      )
+      yield* Effect.acquireRelease(
+        Effect.callback<void>((resume) => void relay.listen(port, "127.0.0.1", () => resume(Effect.void))),
+        () => Effect.sync(() => relay.close())
+      )
+      assert.include(yield* problemOf(`redis://127.0.0.1:${port}`), expected)
+    }).pipe(Effect.scoped)
+  )
+
   it.live("refuses a server whose policy may evict the lease, until that is changed", () =>
     Effect.gen(function* () {
       const { servers, url } = yield* start("maxmemory 100mb\nmaxmemory-policy allkeys-lru")

@@ -20,6 +20,7 @@ const names = [
   "cluster_stats_messages_received",
   "cmdstat_auth",
   "connected_clients",
+  "dragonfly_version",
   "errorstat_MISCONF",
   "errorstat_NOAUTH",
   "errorstat_NOPERM",

@@ -12,7 +12,8 @@ const canEvict = (answer: Answer): boolean => {
   const policy = fieldOf(answer, "maxmemory_policy") ?? ""
   return policy.startsWith("volatile")
     ? Object.entries(answer.fields).some(([name, value]) => /^db\d+$/.test(name) && /,expires=[1-9]/.test(value))
-    : policy.startsWith("allkeys") && answer.summary.keys > 0
+    : // Dragonfly calls its only policy "eviction".
+      /^(allkeys|eviction)/.test(policy) && answer.summary.keys > 0
 }
 
 const usedPart = (answer: Answer): number => countedBytes(answer) / (answer.summary.maxBytes ?? Infinity)

@@ -10,6 +10,7 @@ import { failoverRules } from "./failover.ts"
 import { layoutRules } from "./layout.ts"
 import { likenessRules } from "./likeness.ts"
 import { memoryRules } from "./memory.ts"
+import { noOffsets } from "./noOffsets.ts"
 import { openSlots } from "./openSlots.ts"
 import { failsPeers } from "./peerFailures.ts"
 import { persistenceRules } from "./persistence.ts"
@@ -23,6 +24,7 @@ export const serverRules: ReadonlyArray<Rule<ServerFacts>> = [
   ...memoryRules,
   ...persistenceRules,
   ...clientRules,
+  noOffsets,
   ...replicationRules,
   ...likenessRules
 ]
