@@ -65,6 +65,15 @@ const saveToOneFile = ({ survey }: Cluster, processId: (index: number) => number
 }
 
 const changes: Record<string, (cluster: Cluster) => unknown> = {
+  "data-in-tmp": ({ server }) => {
+    server("a").answer.config = { dir: "/tmp/valkey" }
+    server("a").answer.fields.aof_enabled = server("a2").answer.fields.aof_enabled = "1"
+  },
+  "aof-is-never-synced": ({ server }) => {
+    server("a").answer.config = { appendonly: "yes", appendfsync: "no" }
+    server("a").answer.fields.aof_enabled = server("a2").answer.fields.aof_enabled = "1"
+  },
+  dragonfly: ({ says }) => says("a", { dragonfly_version: "df-v1.35.0" }),
   "shared-snapshot-file": (c) => saveToOneFile(c, (index) => 100 + index),
   "same-path-in-containers": (c) => saveToOneFile(c, () => 1),
   "primary-refuses-its-replica": (c) =>
