@@ -44,3 +44,9 @@ it("round trips of /nodes mean something from 10.2.7 on", () => {
     assert.isFalse(timesNodes(version), version)
   }
 })
+
+it("a 404 is an unknown target if rqlite says so, and otherwise an old release", () => {
+  const body = '{"results":[],"error":"node not found in cluster"}'
+  assert.strictEqual(transferFailure({ status: 404, body })?._tag, "UnknownTarget")
+  assert.strictEqual(transferFailure({ status: 404, body: "" })?._tag, "Unsupported")
+})
