@@ -26,7 +26,10 @@ export const faultsIn = ({ findings, groups, members }: EngineReading): Readonly
     ...resolve(findings).findings.map(({ code, level, members: about }) => `${code} ${level} ${about.join(",")}`.trim())
   ].toSorted()
 
-/** Inspects until the reading has just these faults, and returns it. A slow disk is the test machine's business. */
+/**
+ * Inspects until the reading has just these faults, and returns it. A slow disk or a temporary directory is the test
+ * machine's business.
+ */
 export const untilFaults = (
   groups: ConsensusGroups["Service"],
   expected: ReadonlyArray<string>,
@@ -37,7 +40,7 @@ export const untilFaults = (
       Effect.try({
         try: () =>
           assert.deepStrictEqual(
-            faultsIn(reading).filter((fault) => !fault.includes("slowDisk")),
+            faultsIn(reading).filter((fault) => !/slowDisk|temporaryData/.test(fault)),
             expected.toSorted()
           ),
         catch: (error) => `${String(error)} in ${JSON.stringify(reading)}`
