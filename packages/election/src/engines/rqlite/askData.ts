@@ -163,7 +163,7 @@ export const askData = Effect.fnUntraced(function* (
     return {
       name: node.name,
       isDamaged: isDamagedAmong(verdicts, node),
-      ...(refusing.has(node) && { refusesCheck: true }),
+      refusesCheck: refusing.has(node) ? true : undefined,
       rows: counted?.get(node)?.rows,
       computed: computed?.computed,
       derived: computed?.derived,

@@ -24,7 +24,7 @@ import {
   untilCaughtUp
 } from "../members/MembersDriver.ts"
 import { decodeCommandLine, withCommandLines } from "../raft/commandLine.ts"
-import { replicaCommand, sharedFlagsOf } from "./core/replicaCommand.ts"
+import { orShownFlags, replicaCommand, sharedFlagsOf } from "./core/replicaCommand.ts"
 import type { RqliteAnswer } from "./core/rqliteAnswers.ts"
 import { startCommand, startCommandByStatus } from "./core/startCommand.ts"
 import { makeGroupDirectory } from "./groupDirectory.ts"
@@ -142,7 +142,7 @@ const aboutNewcomers = Effect.fnUntraced(function* (
       withCommandLines(
         running.filter(({ isVoter, name }) => isVoter && name !== newcomer.name),
         ({ api }) => readCommandLine(at, api)
-      ).pipe(Effect.map((voters) => replicaCommand(seeds, newcomer, voters, role, status.shownFlags))),
+      ).pipe(Effect.map((voters) => orShownFlags(replicaCommand(seeds, newcomer, voters, role), status.shownFlags))),
     isOpen: ({ clientAddress }) =>
       Effect.isSuccess(readStatus(at, `${new URL(leader).protocol}//${clientAddress}`, at.options.probeTimeout))
   }

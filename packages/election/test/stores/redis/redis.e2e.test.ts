@@ -57,6 +57,12 @@ const forbid = (server: RedisSetup["servers"][number], command: string) =>
 
 const start = (extraConfiguration = "") => startRedisSetup({ engine: "redis", topology: "single", extraConfiguration })
 
+/** The texts must be equally long, because a reply begins with its length. */
+const replacing = (real: string, imitated: string) =>
+  async function* (chunks) {
+    for await (const chunk of chunks) yield String(chunk).replace(real, imitated)
+  }
+
 /** One address, as a managed service has it: new connections go to `target()`, and open ones stay where they are. */
 const addressFor = Effect.fnUntraced(function* (target: () => string) {
   const [port] = yield* Effect.promise(() => freePorts(1))
@@ -476,11 +482,8 @@ describe.skipIf(!requireEngine("redis", "a store in one Redis").available)("a st
     Effect.gen(function* () {
       const { url } = yield* start()
       const [port] = yield* Effect.promise(() => freePorts(1))
-      const rewrite = async function* (chunks) {
-        for await (const chunk of chunks) yield String(chunk).replace(real, imitated.padEnd(real.length, "0"))
-      }
       const relay = createServer((client) =>
-        pipeline(client, connect(Number(new URL(url).port), "127.0.0.1"), rewrite, client, () => {})
+        pipeline(client, connect(Number(new URL(url).port), "127.0.0.1"), replacing(real, imitated), client, () => {})
       )
       yield* Effect.acquireRelease(
         Effect.callback<void>((resume) => void relay.listen(port, "127.0.0.1", () => resume(Effect.void))),

@@ -49,11 +49,7 @@ export const compactReplicas = Effect.fnUntraced(function* (
     if (!disk.wasOpen() || disk.hangs()) return
     for (const one of replicas.all())
       if (!one.home.record().isFounding && !FiberMap.hasUnsafe(loops, one))
-        yield* FiberMap.run(
-          loops,
-          one,
-          Effect.catch(followProcess(one), (why) => noteFailure(one, why))
-        )
+        yield* FiberMap.run(loops, one, followProcess(one).pipe(Effect.catch((why) => noteFailure(one, why))))
   })
   if (engine.compactor !== undefined) yield* Effect.forkScoped(Effect.repeat(startLoops, Schedule.spaced("1 second")))
   return (): ReadonlyArray<Uncompacted> =>

@@ -68,7 +68,10 @@ export const hostLayer = (config: HostConfig) =>
       yield* warnOfMachine(parts, yield* openStateFolder(config))
       yield* serveDisks(acceptDisk)
       const clones = yield* watchClones(config, guard, replicas)
-      yield* reportFindings(owner.node, parts, replicas, clones.known, yield* compactReplicas(parts, replicas))
+      yield* reportFindings(owner.node, parts, replicas, {
+        known: clones.known,
+        uncompacted: yield* compactReplicas(parts, replicas)
+      })
       yield* tendDisk(parts, replicas)
       const space = yield* watchSpace(parts, replicas, yield* openStateFolder(config))
       const diskFaults = async () => ({ isHung: parts.disk.hangs(), waitMillis: parts.disk.waitMillis(), ...space() })
@@ -134,8 +137,7 @@ const reportFindings = (
   node: string,
   { engine, profiles }: HostParts,
   { all, unreadable }: HostedReplicas,
-  known: Effect.Effect<ReadonlyArray<Clone>>,
-  uncompacted: () => ReadonlyArray<Uncompacted>
+  { known, uncompacted }: { known: Effect.Effect<ReadonlyArray<Clone>>; uncompacted: () => ReadonlyArray<Uncompacted> }
 ) => {
   const cannotConfine = Effect.suspend(() => Effect.forEach(profiles.current().values(), profiles.sandboxOf)).pipe(
     Effect.match({ onSuccess: () => undefined, onFailure: ({ message }) => message })

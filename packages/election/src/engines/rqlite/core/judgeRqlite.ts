@@ -47,7 +47,9 @@ const storageOf = ({ health }: RqliteState): EngineMember["storage"] => {
 
 const unchecked = (facts: RqliteFacts): ReadonlyArray<Unchecked> => {
   const blind = namesOf(facts.running.filter(({ last }) => last.counters === undefined))
-  const secretive = namesOf(facts.running.filter(({ last }) => last.counters && last.counters.flags === undefined))
+  const secretive = namesOf(
+    facts.running.filter(({ last }) => last.counters !== undefined && last.counters.flags === undefined)
+  )
   const unlinked = namesOf(
     facts.running.filter(({ id, last }) => facts.members.some((other) => other.id !== id && !last.links.has(other.id)))
   )

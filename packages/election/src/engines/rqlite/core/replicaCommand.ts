@@ -29,13 +29,11 @@ export const sharedFlagsOf = (cmdline: ReadonlyArray<string>): ReadonlyArray<Cop
       Object.assign(spelled("-", flag), { kind: kindOf(flag.name), isForVoters: flag.name === "cdc-config" })
     )
 
-/** `shownFlags` are those of the leader's status, which count if no voter shows its command line. */
 export const replicaCommand = (
   seeds: ReadonlyArray<string>,
   newcomer: Newcomer,
   voters: ReadonlyArray<{ readonly id: string; readonly cmdline: ReadonlyArray<string> }>,
-  role: "learner" | "voter",
-  shownFlags: ReadonlyArray<string> = []
+  role: "learner" | "voter"
 ): ReplicaCommand => ({
   command: startCommand(seeds, newcomer, [], role).command,
   flags: chooseModel(
@@ -44,7 +42,11 @@ export const replicaCommand = (
       hasJoined: cmdline.at(-1) === `${id}.rqlite`
     }))
   )?.flags,
-  ...(voters.length === 0 &&
-    shownFlags.length > 0 && { flags: sharedFlagsOf(["rqlited", ...shownFlags, "data"]), isPartial: true }),
   listeners: []
 })
+
+/** If no voter shows its command line, the replica gets the flags that the leader's status shows. */
+export const orShownFlags = (launch: ReplicaCommand, shownFlags: ReadonlyArray<string>): ReplicaCommand =>
+  launch.flags === undefined && shownFlags.length > 0
+    ? { ...launch, flags: sharedFlagsOf(["rqlited", ...shownFlags, "data"]), isPartial: true }
+    : launch

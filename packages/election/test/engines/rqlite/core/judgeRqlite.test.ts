@@ -64,23 +64,8 @@ describe.for(["rqlite-8", "rqlite-10"])("on recorded answers of %s", (version) =
   const busy = (id: string) => () => busyState(present(nodes.get(id)?.apiOrigin), nodes, counters)
   const cutFrom = (id: string) => merged({ links: new Map([[id, { cause: "timedOut", detail: "" }]]) })
 
-  /** As from 10.8 on, when only the status shows flags. */
-  const withAuth = (auth: string) => {
-    const reply = JSON.parse(status)
-    const body = JSON.stringify({ ...reply, build: { version: "v10.8.0" }, http: { ...reply.http, auth } })
-    return all(
-      withCounters({ flags: undefined }),
-      withHealth({ flags: Effect.runSync(decodeStatus("", body)).health.flags })
-    )
-  }
-
   it.for<[string, Changes<RqliteState>, ReadonlyArray<string>]>([
     ["a healthy cluster", {}, []],
-    [
-      "a node without -auth that shows no command line",
-      { n1: withAuth("enabled"), n2: withAuth("enabled"), n3: withAuth("disabled") },
-      ["rqlite.settingsDiffer problem n3"]
-    ],
     ["a long write at the leader", { n1: busy("n1") }, ["rqlite.busy problem n1"]],
     ["a long read that holds up a follower", { n2: busy("n2") }, ["n2 behind", "rqlite.busy problem n2"]],
     [

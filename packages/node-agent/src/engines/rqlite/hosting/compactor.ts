@@ -51,8 +51,11 @@ export const compactor = (access: () => Access, url: string, dataDirectory: stri
   let leftBytes = 0
   return Effect.fnUntraced(function* (room) {
     const budget = budgetOf(room)
-    const [file, wal] = [yield* logFile, yield* walFile]
-    if (file.changedAt === seen.changedAt) return false
+    const file = yield* logFile
+    const wal = yield* walFile
+    // A long statement fills the WAL after its entry has reached the log.
+    const changedAt = Math.max(file.changedAt, wal.changedAt)
+    if (changedAt === seen.changedAt) return false
     const log = file.bytes < budget / 2 ? undefined : yield* readLog
     const bytes = (log?.bytes ?? file.bytes) + wal.size
     const isGrowing = bytes - seen.bytes > budget / 32
@@ -62,7 +65,7 @@ export const compactor = (access: () => Access, url: string, dataDirectory: stri
       const kept = isLogLong ? Math.max(1, Math.floor((log.index - lastIndex) / 2)) : 0
       if ((yield* snapshot(access(), url, kept)) && isLogLong) leftBytes = (yield* readLog)?.bytes ?? 0
     }
-    seen = { changedAt: file.changedAt, bytes }
+    seen = { changedAt, bytes }
     lastIndex = log?.index ?? Infinity
     return isGrowing || isLogLong || wal.size >= budget
   })

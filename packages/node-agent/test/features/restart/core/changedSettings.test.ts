@@ -28,7 +28,8 @@ const viewOf = (runId, config) => {
 
 /** What the restart says and does after the turn of n1. */
 const after = (before, now, terms = {}, left = ["n2"]) => {
-  const [first, view] = [viewOf("old", before), viewOf("new", now)]
+  const first = viewOf("old", before)
+  const view = viewOf("new", now)
   const request = {
     ...requestOf({ ...plainTerms, ...terms }, { done: ["n1"], left }, first),
     hasTakenTurn: true,
