@@ -20,7 +20,8 @@ import { keyOfShard } from "../../support/keyOfShard.ts"
 const count = 4
 const [key, otherKey, lateKey, failingKey] = [0, 1, 2, 3].map((shard) => keyOfShard(shard, count))
 const mebibyte = 1024 * 1024
-const patient = { timeout: "1 minute" } as const
+/** Longer than a test may take, so that no call ends by its timeout on a busy machine. */
+const patient = { timeout: "10 minutes" } as const
 const eventually = (check: () => void) => vi.waitFor(check, { timeout: 60_000 })
 
 const schema = z.union([
