@@ -101,7 +101,7 @@ it.skipIf(!canRun)(
     assert.notInclude(await page.evaluate("[...texts].join()"), "recover-quorum")
 
     child.stdin.write(`kill ${leader === "n1" ? "n2" : "n1"}\n`)
-    await sees(page, /gone for good, run coterie recover-quorum/)
+    await sees(replicas, "whether to run coterie recover-quorum")
     await sees(replicas, /This is \d+ s old/)
     await sees(replicas, /^was /)
     assert.strictEqual(await replicas.getByText(/^ok$/).count(), 0)
