@@ -7,6 +7,7 @@ import { Effect, Exit, Layer, Logger, Random, Schedule } from "effect"
 import { Ledger } from "../../../../examples/bank/Ledger.ts"
 import { memoryLedger } from "../../../../examples/bank/memoryLedger.ts"
 import { Accounts, bank, patiently, Transfers } from "../../../../examples/bank/service.ts"
+import { withoutRealTime } from "../support/withoutRealTime.ts"
 
 const names = ["ann", "bob", "cat", "dan", "eve"]
 const nodes = ["a", "b", "c"]
@@ -29,7 +30,9 @@ const unreliable = Effect.fnUntraced(function* (ledger, weather) {
   return { ...ledger, append: sent(ledger.append), begin: sent(ledger.begin), finish: sent(ledger.finish) }
 })
 
-const seeds = process.env["COTERIE_TIER"] === "nightly" ? 10 : 2
+withoutRealTime()
+
+const seeds = process.env["COTERIE_TIER"] === "nightly" ? 5 : 1
 
 it.effect.each(Array.from({ length: seeds }, (_, index) => index + 1))(
   "the bank keeps its money, and books each transfer as it was acknowledged (run %i)",

@@ -48,8 +48,15 @@ const change = Effect.fnUntraced(function* (cluster: TestCluster<TreeService>, s
   }
 })
 
+/** Batches of calls end after a few ms of real time. That clock stands still here, so a seed always gives the same run. */
+const withoutRealTime = Effect.acquireRelease(
+  Effect.sync(() => Object.assign(performance, { now: () => 0 })),
+  () => Effect.sync(() => Reflect.deleteProperty(performance, "now"))
+)
+
 export const runCalls = (scenario: Scenario, { api, skewMillis }: RunOptions): Promise<Outcome> =>
   Effect.gen(function* () {
+    yield* withoutRealTime
     const failures: Array<string> = []
     const millis: Array<number> = []
     const onFailure = ({ message }: ShardCallFailed) => void failures.push(message)

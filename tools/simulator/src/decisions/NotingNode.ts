@@ -21,8 +21,12 @@ export type NotingMessage =
   | { readonly _tag: "NoteAsked"; readonly question: NoteQuestion }
   | { readonly _tag: "NoteAnswered"; readonly question: NoteQuestion; readonly answer: NoteAnswer }
 
-/** A rule that is left out, to see what it is for. */
-export type LeftOutRule = "promise" | "writeAgain"
+/** The rules that a run can leave out, to see what they are for. */
+export const leftOutRules = {
+  promise: "voters take no text of an earlier leader",
+  writeAgain: "a leader writes again what it has found"
+}
+export type LeftOutRule = keyof typeof leftOutRules
 
 /** What a node needs besides its place in the world. */
 export interface NotingOptions {

@@ -20,7 +20,8 @@ const members = ["a", "b", "c", "d", "e"]
 const leasesMillis = [timing.leaseMillis, timing.leaseMillis, 20_000]
 
 /** Which of the voters' rules a run switches off, to show that the checker notices. */
-export type BrokenRule = "refusal" | "longerLease" | "changedList"
+export const brokenRules = ["refusal", "longerLease", "changedList"] as const
+type BrokenRule = (typeof brokenRules)[number]
 
 /** Runs one seed. The operator never empties all files of a list, and the lists of a deploy share a voter with a file. */
 export const runAnyDeploy = (seed: number, without?: BrokenRule): ElectionMeasure => {

@@ -1,9 +1,18 @@
-/** Mistakes that a workload must catch. Each is an edit of the bundle, so the product has no switch for it. */
+/**
+ * Mistakes that a workload must catch. Each is an edit of the bundle, so the product has no switch for it. Some are
+ * invented, and the others undo the fix of a fault that a search has found.
+ */
+import type { WorkloadName } from "./workloads/workloads.ts"
 
 /** Replaces `right` with `wrong` in the file with this ending. */
 export interface Mistake {
-  /** Default: `replicas`. */
-  readonly workload?: "tenants" | "votes" | "operatedLead" | "operatedShards"
+  /** A run that breaks this rule because of it. The tests search on from its seed. */
+  readonly found: {
+    readonly workload: WorkloadName
+    readonly seed: number
+    readonly stopAt?: number
+    readonly rule: string
+  }
   readonly file: string
   readonly right: string
   readonly wrong: string
@@ -12,61 +21,56 @@ export interface Mistake {
 /** The mistakes by name. */
 export const mistakes = {
   "no-fencing": {
+    found: { workload: "replicas", seed: 7, rule: "staleOrder" },
     file: "/replicas/node/ReplicaStore.ts",
     right: "token < content.token",
     wrong: "false"
   },
-  "stale-deletion": {
-    file: "/replicas/reconciler/stepInGroup.ts",
-    right: "nextReplicaStep(facts, first.reading)",
-    // Whether a replica is a stray is judged by the first reading that this agent took of the group, and not by the leader that it follows now.
-    wrong: `[nextReplicaStep(
-        { ...facts, replicas: facts.replicas.map((replica) => ({ ...replica, follows: undefined })) },
-        ((node.engine.first ??= {})[group] ??= first.reading)
-      )]
-      .find(({ order }) => order?._tag === "Retire" || order?._tag === "Destroy") ?? nextReplicaStep(facts, first.reading)`
-  },
   "early-promotion": {
+    found: { workload: "replicas", seed: 1, rule: "earlyPromotion" },
     file: "/members/core/nextRemovalStep.ts",
     right: "!newcomer.isCaughtUp",
     wrong: "false"
   },
   "no-continuity": {
+    found: { workload: "replicas", seed: 64, rule: "rivalStep" },
     file: "/replicas/model/core/identity.ts",
     right: "2 * before.filter((name) => after.includes(name)).length > before.length",
     wrong: "true"
   },
   "deletion-without-proof": {
+    found: { workload: "replicas", seed: 64, rule: "memberDeleted" },
     file: "/replicas/model/core/lifecycle/classifyReplica.ts",
     right: "identity?.discarded.includes(replica.name) === true",
     // Every replica that is no member counts as discarded.
     wrong: "identity !== undefined && isStray && (conflicts.delete(replica.name), true)"
   },
   "ahead-voter": {
+    found: { workload: "replicas", seed: 62, rule: "aheadVoter" },
     file: "/members/MembersDriver.ts",
     right: "applied <= known",
     wrong: "true"
   },
   "damaged-serves": {
-    workload: "tenants",
+    found: { workload: "tenants", seed: 21, stopAt: 1, rule: "damagedServes" },
     file: "/replicas/model/core/replicaHealth.ts",
     right: "return isMajorityDamaged",
     wrong: "return true"
   },
   "isolated-serves": {
-    workload: "tenants",
+    found: { workload: "tenants", seed: 3, stopAt: 1, rule: "isolatedServes" },
     file: "/replicas/health/core/portAction.ts",
     right: 'health.state === "isolated"',
     wrong: "false"
   },
   "mark-without-proof": {
-    workload: "tenants",
+    found: { workload: "tenants", seed: 6, stopAt: 1, rule: "falseAlarm" },
     file: "/replicas/health/core/judgeData.ts",
     right: 'evidence?.kind === "corrupt" && evidence.witnesses.length > 0',
     wrong: "evidence !== undefined"
   },
   "two-votes-at-once": {
-    workload: "votes",
+    found: { workload: "votes", seed: 1, rule: "twoVotesAtOnce" },
     file: "/decommission/core/nextList.ts",
     right: "nextVoters(list, voterChanges(list, changes))",
     // The spare takes the failed voter's place in a single change.
@@ -75,34 +79,46 @@ export const mistakes = {
       : nextVoters(list, voterChanges(list, changes))`
   },
   "change-before-copy": {
-    workload: "votes",
+    found: { workload: "votes", seed: 1, rule: "notCopied" },
     file: "/runtime/election/namedNotes.ts",
     right: "opened === term",
     wrong: "true"
   },
   "epochs-without-clock": {
-    workload: "operatedLead",
+    found: { workload: "operatedLead", seed: 2, rule: "twoLeaders" },
     file: "/strategies/lease/LeaseElection.ts",
     right: "Math.floor(yield* Clock.currentTimeMillis)",
     wrong: "0"
   },
   "terms-without-clock": {
-    workload: "operatedShards",
+    found: { workload: "operatedShards", seed: 5, rule: "tokenFell" },
     file: "/leadership/core/clockTerm.ts",
     right: "seconds > 0",
     wrong: "false"
   },
   "blind-vote": {
-    workload: "operatedLead",
+    found: { workload: "operatedLead", seed: 11, rule: "twoLeaders" },
     file: "/leasedQuorum/core/blankVoter.ts",
     right: "awaited.length > 0 ||",
     wrong: ""
   },
   "no-wait-after-restore": {
-    workload: "operatedLead",
+    found: { workload: "operatedLead", seed: 47, rule: "twoLeaders" },
     file: "/contender/observe.ts",
     right: "if (state.highestEpoch === 0)",
     wrong: "if (true)"
+  },
+  "endless-listener": {
+    found: { workload: "lead", seed: 5, rule: "leftBehind" },
+    file: "/leadership/leaderHandle.ts",
+    right: "duration: handOver,",
+    wrong: "duration: Infinity,"
+  },
+  "suspension-not-counted": {
+    found: { workload: "shards", seed: 104, rule: "twoOwners" },
+    file: "/shards/host/hostShards.ts",
+    right: "yield* leaseTimeReader",
+    wrong: "() => Number(process.hrtime.bigint()) / 1e6"
   }
 } satisfies Record<string, Mistake>
 
@@ -110,7 +126,7 @@ export const mistakes = {
 export type MistakeName = keyof typeof mistakes
 
 /** The workload that must catch it. */
-export const workloadOf = (name: MistakeName) => (mistakes[name] as Mistake).workload ?? "replicas"
+export const workloadOf = (name: MistakeName): WorkloadName => mistakes[name].found.workload
 
 /** All names. */
 export const mistakeNames = Object.keys(mistakes) as ReadonlyArray<MistakeName>

@@ -1,20 +1,19 @@
 import { assert, it } from "vitest"
 
-import { type BrokenRule, runAnyDeploy } from "../../src/election/anyDeploy.ts"
+import { brokenRules, runAnyDeploy } from "../../src/election/anyDeploy.ts"
 import { failureOf } from "../../src/election/report.ts"
-
-const firstFailure = (firstSeed: number, runs: number, without?: BrokenRule) => {
-  for (let seed = firstSeed; seed < firstSeed + runs; seed++) {
-    const failure = failureOf(runAnyDeploy(seed, without))
-    if (failure !== undefined) return `seed ${seed}: ${failure}`
-  }
-  return undefined
-}
+import { findFrom, searchSeeds } from "../seedCount.ts"
 
 it("no deploy and no lost file gives two leaders or a smaller token", () => {
-  assert.isUndefined(firstFailure(1, 50))
+  for (const seed of searchSeeds(400)) assert.isUndefined(failureOf(runAnyDeploy(seed)), `seed ${seed}`)
 })
 
-it.for(["refusal", "longerLease", "changedList"])("without the rule %s, some seed fails", (rule) => {
-  assert.match(firstFailure(1, 2000, rule) ?? "none", /lead/)
+/** Few seeds need these rules. */
+const knownSeeds = { refusal: 116, longerLease: 1260, changedList: 224 }
+
+it.for(brokenRules)("a run fails without the rule %s", (rule) => {
+  assert.match(
+    findFrom(knownSeeds[rule], (seed) => failureOf(runAnyDeploy(seed, rule)), 2000),
+    /lead/
+  )
 })

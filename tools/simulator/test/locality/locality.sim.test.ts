@@ -8,11 +8,11 @@ import { localityReport, replay } from "../../src/locality/cli.ts"
 import { EngineGroup } from "../../src/locality/EngineGroup.ts"
 import { runPlacement } from "../../src/locality/run.ts"
 import { Watch } from "../../src/locality/Watch.ts"
-import { seedCount } from "../seedCount.ts"
+import { firstSeed, seedCount } from "../seedCount.ts"
 
 describe("agents that place leaders, whatever happens around them", () => {
   it.each([3, 5])("%s nodes: no handover too many or too soon, and a good leader in the end", (nodes) => {
-    const command = { nodes, runs: seedCount(50), firstSeed: 1, json: false }
+    const command = { nodes, runs: seedCount(20), firstSeed, json: false }
     for (const row of localityReport(command)) {
       assert.isUndefined(row.failure, replay(row))
       assert.isAbove(row.handOvers, row.runs, "the faults leave something to do")

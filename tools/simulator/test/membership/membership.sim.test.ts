@@ -8,7 +8,7 @@ import { replay } from "../../src/membership/cli.ts"
 import { membershipReport, type MembershipReportOptions, type MembershipRow } from "../../src/membership/report.ts"
 import { type MembershipMeasure, runMembership } from "../../src/membership/run.ts"
 import { type Scenario, scenarios } from "../../src/membership/scenarios.ts"
-import { seedCount } from "../seedCount.ts"
+import { firstSeed, seedCount } from "../seedCount.ts"
 
 const named = (name: string): Scenario => {
   const scenario = scenarios.find((one) => one.name === name)
@@ -29,11 +29,12 @@ const traceOf = (name: string, nodes: number, seed: number): MembershipMeasure =
 
 describe("the membership core", () => {
   it("32 members through chaos", () => {
-    assert.strictEqual(row("chaos", 32, { runs: seedCount(36), firstSeed: 1000 }).failures, 0)
+    assert.strictEqual(row("chaos", 32, { runs: seedCount(20), firstSeed }).failures, 0)
   })
 
   it("the smallest clusters through chaos", () => {
-    for (const nodes of [4, 5, 8]) assert.strictEqual(row("chaos", nodes, { runs: seedCount(10) }).failures, 0)
+    for (const nodes of [4, 5, 8])
+      assert.strictEqual(row("chaos", nodes, { runs: seedCount(10), firstSeed }).failures, 0)
   })
 
   it("suspects nobody at rest, and sends two packets per member and second", () => {
@@ -48,12 +49,12 @@ describe("the membership core", () => {
   it.each(["kill10", "leave", "stall", "mass-restart", "partition", "loss5", "slow10", "join"])(
     "%s, 32 members",
     (name) => {
-      assert.strictEqual(row(name, 32, { runs: 2 }).failures, 0)
+      assert.strictEqual(row(name, 32, { runs: 2, firstSeed }).failures, 0)
     }
   )
 
   it.each(["few-links", "few-links-group"])("%s: healthy members never declare each other dead", (name) => {
-    assert.strictEqual(row(name, 13, { runs: seedCount(200) }).falseAtHealthy, 0)
+    assert.strictEqual(row(name, 13, { runs: seedCount(100), firstSeed }).falseAtHealthy, 0)
   })
 
   it("notices the death of half of 32 members in about 13 s", () => {

@@ -3,13 +3,10 @@ import { nextRemovalStep } from "@coterie/election"
 import { assert, describe, it } from "@effect/vitest"
 
 import { type RemovalRun, runRemoval } from "../../src/removal/run.ts"
-import { seedCount } from "../seedCount.ts"
+import { searchSeeds, seedsFrom } from "../seedCount.ts"
 
-const runs = (count: number, run: Omit<RemovalRun, "seed">) =>
-  Array.from({ length: count }, (_, index) => ({
-    seed: index + 1,
-    ...runRemoval({ ...run, seed: index + 1 })
-  }))
+const runs = (seeds: ReadonlyArray<number>, run: Omit<RemovalRun, "seed">) =>
+  seeds.map((seed) => ({ seed, ...runRemoval({ ...run, seed }) }))
 
 const brokenIn = (results: ReturnType<typeof runs>) =>
   results.flatMap(({ broken, seed }) => (broken === undefined ? [] : [`seed ${seed}: ${broken}`]))
@@ -17,7 +14,7 @@ const brokenIn = (results: ReturnType<typeof runs>) =>
 describe("a removal under faults", () => {
   for (const engine of ["rqlite", "etcd", "nats"] as const) {
     it(`sends no unsafe change, and ends or says what it waits for: ${engine}`, () => {
-      const results = runs(seedCount(10_000), { engine })
+      const results = runs(searchSeeds(10_000), { engine })
       assert.deepStrictEqual(brokenIn(results).slice(0, 5), [])
       const ends = Map.groupBy(results, ({ end }) => end)
       assert.isAbove(ends.get("done")?.length ?? 0, results.length / 2)
@@ -38,15 +35,18 @@ describe("the simulation notices a step function that", () => {
       ...reading,
       members: reading.members.map((member) => ({ ...member, answers: true, isCaughtUp: true }))
     }))
-    assert.isNotEmpty(brokenIn(runs(100, { engine: "etcd", step })))
+    assert.isNotEmpty(brokenIn(runs(seedsFrom(1, 100), { engine: "etcd", step })))
   })
 
   it("undoes nothing at a cancel", () => {
-    assert.include(brokenIn(runs(500, { engine: "etcd", step: neverUndoes })).join(), "a cancel leaves its learner")
+    assert.include(
+      brokenIn(runs(seedsFrom(1, 500), { engine: "etcd", step: neverUndoes })).join(),
+      "a cancel leaves its learner"
+    )
   })
 
   it("overlooks the streams of a server", () => {
     const step = blindTo((reading) => ({ ...reading, replicaSets: [] }))
-    assert.include(brokenIn(runs(100, { engine: "nats", step })).join(), "a living member holds nothing")
+    assert.include(brokenIn(runs(seedsFrom(1, 100), { engine: "nats", step })).join(), "a living member holds nothing")
   })
 })

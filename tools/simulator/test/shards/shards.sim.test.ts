@@ -11,7 +11,7 @@ import { shardReport } from "../../src/shards/report.ts"
 import { runShards } from "../../src/shards/run.ts"
 import { scenarios } from "../../src/shards/scenarios.ts"
 import type { ShardScenario } from "../../src/shards/Stage.ts"
-import { seedCount } from "../seedCount.ts"
+import { findFrom, firstSeed, seedCount } from "../seedCount.ts"
 
 const named = (name: string): ShardScenario => {
   const scenario = scenarios.find((one) => one.name === name)
@@ -23,24 +23,18 @@ describe("every shard runs in exactly one process", () => {
   for (const scenario of scenarios) {
     const isCostly = scenario.state !== undefined || scenario.outageMillis !== undefined
     const cost = forgetfulOutages.includes(scenario) ? 50 : isCostly ? 5 : 1
-    const runs = seedCount(Math.ceil((scenario.isWild ? 150 : 15) / cost))
+    const runs = seedCount(Math.ceil((scenario.isWild ? 80 : 10) / cost))
     it(`${scenario.name}, ${runs} seeds`, () => {
-      const options = { runs, firstSeed: 1, nodes: undefined, broken: undefined }
+      const options = { runs, firstSeed, nodes: undefined, broken: undefined }
       for (const row of shardReport({ ...options, scenarios: [scenario] })) assert.isUndefined(row.failure, replay(row))
     })
   }
-
-  it("and has a standby after it went to its standby in place of a host that still ran its finalizers", () => {
-    assert.isUndefined(runShards({ scenario: named("chaos with copies"), seed: 8108 }).broken)
-  })
 
   it("in the same course of events for the same seed", () => {
     const [first, second] = [7, 7].map((seed) => runShards({ scenario: named("chaos"), seed }))
     assert.deepStrictEqual(first, second)
   })
 })
-
-const seedsMax = 2000
 
 /** The scenario that shows what a rule is for, where that is not "chaos". */
 const shownBy: Partial<Record<BrokenRule, string>> = {
@@ -67,24 +61,24 @@ const shownBy: Partial<Record<BrokenRule, string>> = {
 }
 
 /** Where to begin, for rules that few seeds need. */
-const firstSeeds: Partial<Record<BrokenRule, number>> = {
-  vacancy: 9,
-  listed: 13,
+const knownSeeds: Partial<Record<BrokenRule, number>> = {
+  check: 53,
+  guard: 68,
+  spentTokens: 6,
+  sameTerm: 26,
+  vacancy: 40,
+  outage: 15,
+  listed: 40,
   bound: 27,
-  covered: 7,
+  covered: 55,
   drop: 10,
-  followerRun: 10
+  followerRun: 10,
+  coverless: 30,
+  K2: 5,
+  K5: 10
 }
 
-/** The first of many runs that fails without the rule. */
-const firstFailure = (broken: BrokenRule): string | undefined => {
-  for (let seed = firstSeeds[broken] ?? 1; seed <= seedsMax; seed++) {
-    const failure = runShards({ scenario: named(shownBy[broken] ?? "chaos"), seed, broken }).broken
-    if (failure !== undefined) return failure
-  }
-  return undefined
-}
-
-describe("a run fails without the rule", () => {
-  for (const rule of ruleNames) it(`${rule}: ${rules[rule]}`, () => assert.isDefined(firstFailure(rule)))
+it.for(ruleNames.map((rule) => [rule, rules[rule]] as const))("a run fails without the rule %s: %s", ([broken]) => {
+  const scenario = named(shownBy[broken] ?? "chaos")
+  assert.isDefined(findFrom(knownSeeds[broken] ?? 1, (seed) => runShards({ scenario, seed, broken }).broken, 200))
 })

@@ -23,6 +23,19 @@ describe("the model store", () => {
     assert.deepStrictEqual(await inWorld(() => Effect.exit(Effect.asVoid(Effect.scoped(run)))), Exit.void)
   })
 
+  it("has shown a lease only to a read that had not timed out", () =>
+    inWorld((world) =>
+      Effect.gen(function* () {
+        const store = yield* LeaseStore
+        const epoch = yield* store.takeOver("app", { from: undefined, holder: "b", ttlMillis: 1000, epochMin: 1 })
+        const read = world.store.connect(world.processes[0])
+        yield* Effect.promise(() => read((data) => data.read("app"), AbortSignal.abort()))
+        assert.isFalse(world.store.hasShown("a1", epoch))
+        yield* store.read("app")
+        assert.isTrue(world.store.hasShown("a1", epoch))
+      })
+    ))
+
   it("applies a change whose client has given up, once it no longer hangs", () =>
     inWorld((world) =>
       Effect.gen(function* () {

@@ -4,16 +4,15 @@ import { assert, describe, it } from "vitest"
 import { failureOf } from "../../src/election/report.ts"
 import { runVoters } from "../../src/voters/run.ts"
 import { type Rule, rules } from "../../src/voters/Stage.ts"
-import { seedCount } from "../seedCount.ts"
+import { findFrom, searchSeeds } from "../seedCount.ts"
 
 describe("while voters are replaced", () => {
   it.each([3, 5])("two never lead, no token falls and no override is lost: %i voters at first", (nodes) => {
-    for (let seed = 1; seed <= seedCount(1); seed++)
-      assert.isUndefined(failureOf(runVoters({ nodes, seed })), `seed ${seed}`)
+    for (const seed of searchSeeds(20)) assert.isUndefined(failureOf(runVoters({ nodes, seed })), `seed ${seed}`)
   })
 
   it.each([3, 5])("a majority of %i elects although one of it missed the first list", (nodes) => {
-    for (let seed = 1; seed <= seedCount(2); seed++)
+    for (const seed of searchSeeds(10))
       assert.isUndefined(failureOf(runVoters({ nodes, seed, missesFirstList: true })), `seed ${seed}`)
   })
 
@@ -28,7 +27,7 @@ describe("while voters are replaced", () => {
   })
 })
 
-/** A seed that fails without the rule, and how. After a change to the simulation, search for new ones. */
+/** A seed that fails without the rule, and how. */
 const failures: Record<Rule, readonly [seed: number, broken: RegExp, missesFirstList?: boolean]> = {
   confirmedFirst: [31, /two lists have version/],
   listOnDisk: [1, /leads with token \d+ of/],
@@ -42,7 +41,13 @@ const failures: Record<Rule, readonly [seed: number, broken: RegExp, missesFirst
 }
 
 it.each(rules)("the simulation fails without the rule %s, and passes with it", (without) => {
-  const [seed, broken, missesFirstList = false] = failures[without]
-  assert.match(failureOf(runVoters({ nodes: 3, seed, without, missesFirstList })) ?? "", broken)
-  assert.isUndefined(failureOf(runVoters({ nodes: 3, seed, missesFirstList })))
+  const [known, broken, missesFirstList = false] = failures[without]
+  const run = { nodes: 3, missesFirstList }
+  const found = findFrom(known, (seed) => {
+    const failure = failureOf(runVoters({ ...run, seed, without })) ?? ""
+    if (!broken.test(failure)) return undefined
+    assert.isUndefined(failureOf(runVoters({ ...run, seed })), `seed ${seed}`)
+    return failure
+  })
+  assert.isDefined(found)
 })

@@ -17,7 +17,8 @@ const startStore = Effect.fnUntraced(function* (
   trust: { readonly keys: ReadonlyArray<string> } | { readonly plaintext: true },
   strategy: "voters" | "none" = "none",
   interval = "20ms",
-  group = "orders"
+  group = "orders",
+  sections = {}
 ) {
   const voters = ["db1", "db2", "db3"]
   const world = yield* Layer.build(InMemoryGroups.layer({ groups: { [group]: { leader: "db1", voters } } }))
@@ -36,7 +37,8 @@ const startStore = Effect.fnUntraced(function* (
             deadAfter: "1s",
             peers: [{ id: "n1" }, { id: "n2" }, { id: "n3" }]
           },
-          election: { strategy }
+          election: { strategy },
+          ...sections
         },
         id === "n4"
           ? {}
@@ -210,6 +212,17 @@ describe("a handover of a group", () => {
       yield* run("n2", "undrain", "n3")
       const hands = yield* transfer
       assert.match(hands.out, /^leader +db3$/m, JSON.stringify(hands))
+    }).pipe(quiet, withVirtualTime)
+  )
+
+  it.effect("is not awaited by a drain once every other voter is drained too", () =>
+    Effect.gen(function* () {
+      const acting = { locality: { mode: "act" } }
+      const { run } = yield* startStore({ keys: [newSwimKey()] }, "voters", "200ms", "orders", acting)
+      for (const node of ["n2", "n3"])
+        yield* eventually(run("n4", "drain", node, "--force"), ({ exit }) => Exit.isSuccess(exit))
+      const last = yield* run("n2", "drain", "n1", "--force", "--wait", "--timeout", "20s")
+      assert.include(JSON.stringify(last), "every other voter is drained too", JSON.stringify(last))
     }).pipe(quiet, withVirtualTime)
   )
 

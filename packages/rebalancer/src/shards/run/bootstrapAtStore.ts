@@ -4,13 +4,14 @@
  */
 import { Election, LeaseElection, LeaseStore } from "@coterie/election"
 import { openStore, type Store } from "@coterie/election/internal/openStore"
-import { Membership, type NodeId, SwimMembership, SwimTransport } from "@coterie/membership"
+import { type NodeId, SwimMembership, SwimTransport } from "@coterie/membership"
 import { logSeldom } from "@coterie/membership/internal/logSeldom"
 import { splitSwimTransport, UdpTransport } from "@coterie/membership/transport/udp"
-import { Context, type Duration, Effect, Layer, Scope } from "effect"
+import { Context, type Duration, Effect, Layer } from "effect"
 
 import type { ShardCount } from "../node/KindSupervisor.ts"
 import { firstAnswerTimeout, followHolder } from "./followHolder.ts"
+import { leavingBeside } from "./leavingBeside.ts"
 import { sharedByProcess } from "./sharedByProcess.ts"
 import { withStandAside } from "./standAside.ts"
 import { checkNote } from "./storedCount.ts"
@@ -92,22 +93,6 @@ export const bootstrapAtStore = (options: StoreBootstrap) =>
       )
     })
   ).pipe(Layer.provideMerge(Layer.unwrap(openStore(options.store, options.lease))))
-
-/**
- * The election, which at its end also tells the others that this process leaves. Neither waits for the other: the
- * goodbye is slow when a member is gone, and the release when the store is. After `lease`, the others have missed this
- * process anyway.
- */
-const leavingBeside = <R>(election: Layer.Layer<Election, never, R>, lease: Duration.Duration) =>
-  Layer.effectContext(
-    Effect.gen(function* () {
-      const { leave } = yield* Membership
-      const scope = yield* Effect.acquireRelease(Scope.make(), (own, exit) =>
-        Effect.all([Effect.timeoutOption(leave, lease), Scope.close(own, exit)], { concurrency: 2 })
-      )
-      return yield* Layer.buildWithScope(election, scope)
-    })
-  )
 
 const ports = sharedByProcess<(cluster: string) => SwimTransport["Service"]>()
 

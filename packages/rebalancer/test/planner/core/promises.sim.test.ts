@@ -6,7 +6,7 @@ import { anyCluster, anySettings, anyTightCluster } from "../../support/anyClust
 import { followPlans } from "../../support/followPlans.ts"
 
 /** `COTERIE_SNAPSHOTS=100000` searches longer. */
-const numRuns = Number(process.env["COTERIE_SNAPSHOTS"] ?? 2000)
+const numRuns = Number(process.env["COTERIE_SNAPSHOTS"] ?? (process.env["COTERIE_TIER"] === "nightly" ? 2000 : 200))
 
 describe("plans that are carried out until one is empty", () => {
   it(

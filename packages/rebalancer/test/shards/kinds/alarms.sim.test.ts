@@ -6,6 +6,7 @@ import { Clock, Duration, Effect, Logger, Random, Schedule, Schema } from "effec
 import { Rpc, RpcGroup } from "effect/rpc"
 
 import { ShardKind, ShardLease } from "../../../src/index.ts"
+import { withoutRealTime } from "../../support/withoutRealTime.ts"
 
 const Timers = ShardKind.make({
   name: "timers",
@@ -60,6 +61,8 @@ const faults = {
   pause: ["pause", "resume"],
   deploy: ["stop", "start"]
 }
+
+withoutRealTime()
 
 const seeds = process.env["COTERIE_TIER"] === "nightly" ? 10 : 2
 const histories = Array.from({ length: seeds }, (_, index) => [index + 1, index % 5 === 0 ? "no" : "all"])

@@ -11,15 +11,17 @@ import { LeaseRecord, type LeaseRequest } from "../leaseRecord.ts"
 import { empty, type Servers, servers } from "./Servers.ts"
 
 /** The store's rules. A run can leave some out, to show what they are for. */
-export type RedisRule =
-  | "confirmWrites"
-  | "waitOutInherited"
-  | "tokensByTime"
-  /** Without it, a write also counts if all replicas have it that the process has seen. */
-  | "alwaysAskWitnesses"
-  | "nameNewServer"
-  | "countFailOvers"
-  | "distrustRelease"
+export const redisRules = [
+  "confirmWrites",
+  "waitOutInherited",
+  "tokensByTime",
+  // Without it, a write also counts if all replicas have it that the process has seen.
+  "alwaysAskWitnesses",
+  "nameNewServer",
+  "countFailOvers",
+  "distrustRelease"
+] as const
+export type RedisRule = (typeof redisRules)[number]
 
 /** A call as the script gets it. */
 export interface ScriptCall extends LeaseRequest {

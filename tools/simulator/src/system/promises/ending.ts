@@ -31,7 +31,8 @@ export const checkLeaseIsFree = (
   scenario: Scenario<never>
 ): void => {
   const { leaseName } = scenario
-  if (leaseName === undefined || scenario.mustKeepLease?.(name) === true) return
+  if (leaseName === undefined) return
+  if (scenario.mustKeepLease?.(name) === true) return world.log(name, "must keep its lease")
   const sinceMillis = terminated?.atMillis ?? world.timeline.now - scenario.stopMillis
   // A request that the process has sent may still be on its way.
   world.timeline.after(arrivalMillis, () => {

@@ -75,6 +75,8 @@ export const jobs: Workload<typeof Api> = {
         const calls = await schedule(run, process, opened, stopped)
         process.handles.delete(timer)
         await Promise.all(calls)
+        if (process.awakeMillis - (process.terminated?.awakeMillis ?? Infinity) > 2 * handOverMillis)
+          world.log(process.name, "has needed more than twice handOver to stop")
       },
       leader: () => world.alive.find(({ name }) => name === events.findLast(({ _tag }) => _tag === "Began")?.process),
       missing: (sinceMillis) =>

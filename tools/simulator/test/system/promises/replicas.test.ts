@@ -63,6 +63,17 @@ describe("the checker of replicas", () => {
     assert.deepStrictEqual(broken(), ["lastCopyDeleted"])
   })
 
+  it("takes a promotion that arrives after its learner's removal for no vote, since the engine refuses it", () => {
+    const { broken, learner, remove, rightful, rules } = scene()
+    const promote = { _tag: "Promote", member: rightful.memberOf(learner).id }
+    learner.copyMillis = 1000
+    rules.checkChange(promote, rightful)
+    assert.deepStrictEqual(broken(), ["earlyPromotion"])
+    remove(learner)
+    rules.checkChange(promote, rightful)
+    assert.deepStrictEqual(broken(), ["earlyPromotion"])
+  })
+
   it("compares the data and the flags of every voter", () => {
     const { c, group, hosts, learner, remove } = scene()
     remove(Object.assign(learner, { exists: false }))

@@ -143,6 +143,22 @@ it.effect("a backup that ends just after a disk was full appears only after a cl
   }).pipe(quickly)
 )
 
+it.effect("a backup is refused as soon as the host reports damage, before the next poll marks its replica", () =>
+  Effect.gen(function* () {
+    const { backups, on, says, state } = yield* platform
+    let filesBefore
+    const damage = () => {
+      filesBefore ??= backups.n3.files.length
+      const damaged = [{ group: "acme", name: on("n3").name, reason: "its disk was full" }]
+      state.faults.n3 = { diskFaults: async () => ({ isHung: false, timesFull: 0, damaged }) }
+      return {}
+    }
+    Object.defineProperty(backups.n3, "draft", { get: damage })
+    yield* says("status", /n3\S+ is damaged/)
+    assert.lengthOf(backups.n3.files, filesBefore)
+  }).pipe(quickly)
+)
+
 it.effect("a damaged voter keeps its seat while no node has room, so a dead one can still be replaced", () =>
   Effect.gen(function* () {
     const { layout, on, says, start, state, stop } = yield* platform

@@ -97,7 +97,10 @@ export const stateOf = (member: Member): StateOptions<Copy, string, Readonly<Cop
       const length = await linger(process, ledger.length(process, shard))
       // Writes commit during a slow catch-up. A read that joins it, or takes its end for its start, misses them.
       if (process.random.chance(0.1)) await process.sleep(process.random.between(0, member.leaseMillis / 6))
+      const beganMillis = process.awakeMillis
       await misbehaveForAWhile(badShare / 20)
+      if (process.awakeMillis - beganMillis > 3 * handOverMillis)
+        process.world.log(process.name, "ends a catch-up that has stalled")
       copy.length = Math.max(copy.length, length)
       return copy.length
     },
