@@ -49,26 +49,26 @@ const gate = [
   { ...withProcesses, name: "e2e", include: [files.e2e] }
 ]
 
-const nightly = () => {
-  const all = globSync(files.nightly)
-  return Object.entries(nightlyParts).map(([name, part], groupOrder) => ({
-    name,
-    maxWorkers: Math.ceil(cores / part.cores),
-    sequence: { groupOrder },
+const nightlyPart = (name: string, groupOrder: number) => {
+  const { own = [], others = [] } = Object.groupBy(globSync(files.nightly), (path) =>
+    partOf(path) === name ? "own" : "others"
+  )
+  return {
     ...(name === "search"
-      ? { ...searching, include: [files.any], exclude: [files.e2e, ...all.filter((path) => partOf(path) !== name)] }
-      : { ...withProcesses, include: all.filter((path) => partOf(path) === name) })
-  }))
+      ? { ...searching, include: [files.any], exclude: [files.e2e, ...others] }
+      : { ...withProcesses, include: own }),
+    name,
+    maxWorkers: Math.ceil(cores / (nightlyParts[name]?.cores ?? 1)),
+    sequence: { groupOrder }
+  }
 }
 
-const projects =
-  tier === "nightly"
-    ? nightly()
-    : {
-        quick: [unit, { ...withProcesses, name: "e2e", include: quickEndToEnd }],
-        gate,
-        any: [...gate, { ...withProcesses, name: "nightly", include: [files.nightly] }]
-      }[tier ?? "any"]
+const projects = {
+  quick: () => [unit, { ...withProcesses, name: "e2e", include: quickEndToEnd }],
+  gate: () => gate,
+  nightly: () => Object.keys(nightlyParts).map((name, index) => nightlyPart(name, index)),
+  any: () => [...gate, { ...withProcesses, name: "nightly", include: [files.nightly] }]
+}[tier ?? "any"]()
 
 export default defineConfig({
   resolve: { conditions },

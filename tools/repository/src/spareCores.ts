@@ -28,7 +28,8 @@ const waitMillisMax = 30_000
 export const untilSpare = async (cores: number, machine: Machine): Promise<void> => {
   const endMillis = machine.nowMillis() + waitMillisMax
   while (machine.nowMillis() < endMillis) {
-    const [beganMillis, before] = [machine.nowMillis(), machine.spareMillis()]
+    const beganMillis = machine.nowMillis()
+    const before = machine.spareMillis()
     await machine.sleep(sampleMillis)
     if (machine.spareMillis() - before >= cores * (machine.nowMillis() - beganMillis)) return
   }

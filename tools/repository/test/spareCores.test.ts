@@ -4,7 +4,8 @@ import { untilSpare } from "../src/spareCores.ts"
 
 /** How long a file waits for half a core, on a machine with so many spare cores at each time. */
 const waitedMillis = async (spareAt) => {
-  let [now, spare] = [0, 0]
+  let now = 0
+  let spare = 0
   await untilSpare(0.5, {
     nowMillis: () => now,
     spareMillis: () => spare,

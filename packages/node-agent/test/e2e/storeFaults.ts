@@ -171,7 +171,7 @@ export const describeStoreFaults = (engine: keyof typeof engines, which: keyof t
         try {
           await fault.begin(store)
           await allSay(store, fault)
-          await allAgree(store, fault)
+          await assertAllAgree(store, fault)
         } finally {
           await fault.end(store)
           await allSay(store)
@@ -216,7 +216,7 @@ const allSay = (store: Store, fault?: Fault) =>
   )
 
 /** That events, metrics, exit codes and the view of the store say the same. */
-const allAgree = async (store: Store, fault: Fault) => {
+const assertAllAgree = async (store: Store, fault: Fault) => {
   const agents = [...store.fleet.agents]
   const [first] = agents
   if (first === undefined) return assert.fail("no agent")
