@@ -50,8 +50,8 @@ export const nightlyParts: Readonly<Record<string, Part>> = {
   ui: { paths: /^packages\/node-agent\/test\/(ui|dev)\//, cores: 1 },
   agent: { paths: /^packages\/node-agent\//, cores: 0.7 },
   "platform-trials": { paths: /^tools\/trials\/test\/replicas\//, cores: 2 },
-  trials: { paths: /^tools\/(trials|wan|engines)\//, cores: 1 },
-  benchmarks: { paths: /^tools\/bench\//, cores: 1 },
+  smoke: { paths: /^tools\/\w+\/test\/smoke\./, cores: 1 },
+  trials: { paths: /^tools\/(trials|bench|wan|engines)\//, cores: 1 },
   runtimes: { paths: /^tools\/repository\//, cores: 1 }
 }
 
