@@ -1,5 +1,5 @@
-import { chosenBy } from "@coterie/tools-trials/harness/commandLine"
 /** Shards beside Effect's own cluster: how soon they run elsewhere when a process goes. */
+import { chosenBy } from "@coterie/tools-trials/harness/commandLine"
 import { percentile } from "@coterie/tools-trials/harness/latencies"
 import { markdownTable } from "@coterie/tools-trials/harness/table"
 import { Effect } from "effect"

@@ -1,5 +1,5 @@
-import type { RqliteClient } from "@coterie/tools-engines"
 /** A writer of one value that only rises, so that a read shows which writes it has missed. */
+import type { RqliteClient } from "@coterie/tools-engines"
 import { type Duration, Effect, Latch } from "effect"
 
 /** A write that was acknowledged. Values and times both rise. */

@@ -1,5 +1,5 @@
-import { idOf } from "../harness/placements.ts"
 /** What a trial must show; every broken promise is a line. */
+import { idOf } from "../harness/placements.ts"
 import type { Expectation } from "./Scenario.ts"
 import type { HandOver, TrialReport } from "./TrialReport.ts"
 

@@ -1,7 +1,7 @@
+/** rqlite. The writers' set is a table. */
 import { rqliteClient } from "@coterie/tools-engines"
 
 import { retry } from "../../harness/waiting.ts"
-/** rqlite. The writers' set is a table. */
 import type { Deployment } from "../Deployment.ts"
 import type { Node } from "../Node.ts"
 import { password, type Site } from "../Site.ts"

@@ -1,8 +1,8 @@
-import { demand, retry } from "../../harness/waiting.ts"
 /**
  * Valkey and Redis under Sentinel. n1 is the primary, n2 and n3 are its replicas, and n4 to n6 are Sentinels. n7 to n9
  * may serve a second name.
  */
+import { demand, retry } from "../../harness/waiting.ts"
 import { type Deployment, type Group, leaderOf } from "../Deployment.ts"
 import type { Node } from "../Node.ts"
 import { password, type Site } from "../Site.ts"

@@ -1,6 +1,6 @@
+/** etcd, beside `etcdctl endpoint health`, `endpoint status` and `alarm list`. */
 import { linesOf, runCommand } from "../../harness/runCommand.ts"
 import { demand, retry } from "../../harness/waiting.ts"
-/** etcd, beside `etcdctl endpoint health`, `endpoint status` and `alarm list`. */
 import type { Engine, Fault } from "../Engine.ts"
 import { commonFaults, diskFull, largeValue, raftLayouts, unknownName } from "../faults.ts"
 import type { Server } from "../Server.ts"

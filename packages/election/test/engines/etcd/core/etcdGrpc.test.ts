@@ -20,7 +20,7 @@ it("answers become what the JSON gateway gives", () => {
   const id = "13668033151171901709"
   const header = { cluster_id: "15118495548433857066", member_id: id }
   assert.deepStrictEqual(JSON.parse(read(statusPath, hex(recorded[statusPath])).body), {
-    header,
+    header: { ...header, revision: "1" },
     dbSize: "20480",
     dbSizeInUse: "16384",
     raftIndex: "4",

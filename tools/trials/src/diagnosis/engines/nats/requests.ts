@@ -1,5 +1,5 @@
-import { natsThrough } from "@coterie/tools-engines"
 /** The trial's own client of JetStream. */
+import { natsThrough } from "@coterie/tools-engines"
 import type { TlsOptions } from "@nats-io/transport-node"
 
 import { requestMillis } from "../../Engine.ts"
