@@ -166,6 +166,10 @@ it("a certificate for a group is from that group's CA, and no renewal widens it 
   assert.strictEqual(text("client.pem"), before)
   assert.include(await callProgram(`cert renew ${folder}/acme/app.pem --folder ${folder}/acme`), { code: 0 })
   assert.deepStrictEqual(signers("acme/app.pem"), ["acme/"])
+  // A machine's certificate has this name too.
+  await run("cert client node --group acme")
+  assert.include(await run("cert renew @/acme/node.pem", 2), "it would open every group")
+  await run("cert client web --group acme")
   await run("cert renew @/acme/other.pem --all-groups")
   assert.deepStrictEqual(signers("acme/other.pem"), [""])
 

@@ -1,6 +1,7 @@
 /** Tells the platform's CA, which every group trusts, from the CA of a tenant. */
 import type { X509Certificate } from "node:crypto"
 import { globSync } from "node:fs"
+import { basename, join } from "node:path"
 
 import { Effect } from "effect"
 
@@ -8,9 +9,18 @@ import { environment } from "../../../cli/process/environment.ts"
 import { readCertificates } from "./issue.ts"
 import { platformCaName } from "./x509.ts"
 
+/** A client may be called `node` too, but its certificate names no host. */
+export const isOfMachine = (path: string, certificate: X509Certificate): boolean =>
+  basename(path) === "node.pem" && certificate.subjectAltName !== undefined
+
 /** Only `init --platform`, `join --tls` and `cert node` write these files. */
-export const isPlatformDirectory = (folder: string): Effect.Effect<boolean> =>
-  Effect.sync(() => globSync(["operator.token", "node.pem", "*/node.pem"], { cwd: folder }).length > 0)
+export const isPlatformDirectory = Effect.fnUntraced(function* (folder: string) {
+  for (const path of globSync(["operator.token", "node.pem", "*/node.pem"], { cwd: folder })) {
+    const [certificate] = yield* Effect.orElseSucceed(readCertificates(join(folder, path)), () => [])
+    if (certificate === undefined || isOfMachine(path, certificate)) return true
+  }
+  return false
+})
 
 /** Takes the subject of a CA, or the issuer of a certificate. */
 export const namesPlatformCa = (name: string): boolean => name.startsWith(`CN=${platformCaName} `)

@@ -1,7 +1,7 @@
 /** The subcommands of `coterie cert`. */
 import { X509Certificate } from "node:crypto"
 import { lstat, realpath, stat } from "node:fs/promises"
-import { basename, dirname, join } from "node:path"
+import { dirname, join } from "node:path"
 
 import { listed, shellLine } from "@coterie/election/rules"
 import { replaceFile } from "@coterie/membership/internal/replaceFile"
@@ -17,7 +17,7 @@ import { hostIn, usage } from "../checkInput.ts"
 import { bare } from "../findMembers.ts"
 import { type NewFile, writeAll } from "../writeAll.ts"
 import { certify, keyFile, machineHolder, newCa, newPair, readCa, readCertificates } from "./issue.ts"
-import { isPlatformCa, isPlatformDirectory, namesPlatformCa } from "./platformCa.ts"
+import { isOfMachine, isPlatformCa, isPlatformDirectory, namesPlatformCa } from "./platformCa.ts"
 import { type Ca, type Holder, holderNamed, holderOf, hostsOf, newKey, withHosts } from "./x509.ts"
 
 const CertReport = Schema.Struct({
@@ -142,7 +142,8 @@ const createForGroup = Effect.fnUntraced(function* (
     [
       `it opens only a group that trusts ${caFile}${isNew ? ". To set that up:" : `. If ${group} does not yet:`}`,
       `  a new group:       coterie group create ${group} ${flag}`,
-      `  an existing group: coterie group set ${group} ${flag} && coterie restart`
+      `  an existing group: coterie group set ${group} ${flag} && coterie restart`,
+      "group set replaces any other CA of the group, whose clients are then refused"
     ]
       .map(printable)
       .join("\n")
@@ -181,7 +182,7 @@ const textOf = (path: string) => Effect.mapError(readArmoured(path), (why) => us
 
 /** Whether the certificate is a machine's, or is from the platform's current or former CA. */
 const opensAllAlready = Effect.fnUntraced(function* (old: X509Certificate, path: string, folder: string) {
-  if (basename(path) === "node.pem" || namesPlatformCa(old.issuer)) return true
+  if (isOfMachine(path, old) || namesPlatformCa(old.issuer)) return true
   const trusted = yield* Effect.mapError(readCertificates(join(folder, "ca.pem")), usage)
   return trusted.some(({ publicKey }) => old.verify(publicKey))
 })
