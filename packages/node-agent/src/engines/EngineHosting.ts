@@ -25,6 +25,8 @@ export interface Start {
   /** As `peersIn` or `foundingPeers` returned them. */
   readonly peers: ReadonlyArray<string>
   readonly hasData: boolean
+  /** The release of the program that starts, if it is known. */
+  readonly engineVersion?: string | undefined
 }
 
 /** A group's first replica, and the means to run programs for it. Running a program ends the one before. */

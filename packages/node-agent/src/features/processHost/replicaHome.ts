@@ -122,7 +122,7 @@ const planLaunch = Effect.fnUntraced(function* (
   const { flags, ...own } = yield* ownFlags(engine, record, profile, directory)
   const replica = placedWith(parts, record, flags)
   return {
-    args: engine.argumentsOf(replica, { ...member, ...start }),
+    args: engine.argumentsOf(replica, { ...member, ...start, engineVersion: profile.engineVersion }),
     change: { url: replica.url, ...versions, ...own }
   }
 })

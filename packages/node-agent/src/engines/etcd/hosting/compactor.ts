@@ -10,10 +10,11 @@ import { join } from "node:path"
 
 import { Effect } from "effect"
 
+import { isWithin } from "../../../core/releases.ts"
 import { attempt } from "../../../system/attempt.ts"
 import { fileUse } from "../../../system/fileUse.ts"
 import { type Access, askReplica } from "../../askReplica.ts"
-import type { Compact, PlacedReplica } from "../../EngineHosting.ts"
+import type { Compact } from "../../EngineHosting.ts"
 import { valueOf } from "../../replicaFlags.ts"
 import { adminOf } from "./adminOf.ts"
 import { gaugeOf } from "./gaugeOf.ts"
@@ -66,10 +67,17 @@ const requireRoomForLog = Effect.fnUntraced(function* (dataDirectory: string, qu
 const entryBytesMax = 1.5 * 2 ** 20
 
 /**
- * etcd deletes its log only up to a snapshot, and by default takes one after 10,000 or 100,000 entries of any size.
- * With these flags, the log of a group with a quota stays in proportion to it. A profile's own flags override them.
+ * etcd deletes its log only up to a snapshot, and by default takes one after 10,000 or 100,000 entries of any size. It
+ * then keeps 5,000 more in memory for slow followers. With these flags, the log of a group with a quota stays in
+ * proportion to it. A profile's own flags override them.
  */
-export const logFlags = ({ flags }: PlacedReplica): ReadonlyArray<string> => {
+export const logFlags = (flags: ReadonlyArray<string>, version = "0"): ReadonlyArray<string> => {
   const quota = Number(valueOf(flags, "quota-backend-bytes"))
-  return quota > 0 ? [`--snapshot-count=${Math.max(500, Math.round(quota / entryBytesMax))}`, "--max-wals=2"] : []
+  if (!(quota > 0)) return []
+  const entries = Math.max(500, Math.round(quota / entryBytesMax))
+  return [
+    `--snapshot-count=${entries}`,
+    "--max-wals=2",
+    ...(isWithin(version, { from: "3.7" }) ? [`--snapshot-catchup-entries=${entries}`] : [])
+  ]
 }

@@ -109,7 +109,7 @@ const peerUrlOf = ({ flags, peerAddress }: PlacedReplica, peers: ReadonlyArray<s
   peers.map((peer) => peer.slice(peer.indexOf("=") + 1)).find((url) => url.endsWith(`//${peerAddress}`)) ??
   `${isSet(flags, "peer-cert-file") || isSet(flags, "peer-auto-tls") ? "https" : "http"}://${peerAddress}`
 
-const argumentsOf = (replica: PlacedReplica, { peers, reason }: Start): ReadonlyArray<string> => {
+const argumentsOf = (replica: PlacedReplica, { engineVersion, peers, reason }: Start): ReadonlyArray<string> => {
   const peerUrl = peerUrlOf(replica, peers)
   const listenUrl = (url: string) => `${new URL(url).protocol}//${listenerFor(replica, url)}`
   return [
@@ -121,7 +121,7 @@ const argumentsOf = (replica: PlacedReplica, { peers, reason }: Start): Readonly
     `--initial-advertise-peer-urls=${peerUrl}`,
     `--initial-cluster=${peers.join(",")}`,
     ...(reason === "found" ? [`--initial-cluster-token=${replica.token}`] : ["--initial-cluster-state=existing"]),
-    ...logFlags(replica),
+    ...logFlags(replica.flags, engineVersion),
     ...replica.flags
   ]
 }
