@@ -28,7 +28,7 @@ export const createToken = Effect.fnUntraced(function* (holder: TokenHolder, fil
   yield* printReport(NewToken, { schema: "token-create/v1", token, line }, () => [token])
   yield* note(
     Option.isSome(file)
-      ? `added the token's hash to ${file.value}; every agent with this api.tokens_file now accepts the token`
+      ? `added the token's hash to ${file.value}; an agent accepts the token once its api.tokens_file has that line`
       : `add this line to api.tokens_file on every node:\n${line}`
   )
 })
