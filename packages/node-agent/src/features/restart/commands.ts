@@ -48,6 +48,13 @@ export const restartCommand = (features: ReadonlyArray<Feature>) =>
         "accept-unsafe-settings",
         "Go on although a node comes back with a setting that endangers data, such as appendonly no"
       ),
+      requiredSettings: Flag.String("require-setting").pipe(
+        Flag.withMetavar("SETTING"),
+        Flag.withDescription(
+          "Restart no other node until a node has this value again, as NODE/SETTING=VALUE; a restart with --engine prints it when it stops"
+        ),
+        Flag.atLeast(0)
+      ),
       ignored: waiveFlag,
       dryRun: onOff("dry-run", "Only print the order and the commands; exit code 5 if a node may not stop now"),
       cancel: onOff("cancel", "Forget an unfinished restart, so that the next restart starts from the beginning"),

@@ -3,6 +3,10 @@ import { Schema } from "effect"
 
 const Names = Schema.Array(Schema.String)
 
+/** A value that a node must have before the restart goes on. */
+const RequiredSetting = Schema.Struct({ node: Schema.String, setting: Schema.String, value: Schema.String })
+export type RequiredSetting = typeof RequiredSetting.Type
+
 export const RestartProgress = Schema.Struct({
   done: Names,
   left: Names,
@@ -16,6 +20,8 @@ export const RestartProgress = Schema.Struct({
   command: Schema.optional(Schema.String),
   /** By group, the original leader, to which it returns at the end. */
   homes: Schema.optional(Schema.Record(Schema.String, Schema.String)),
+  /** The settings that protected data until their nodes restarted. */
+  requiredSettings: Schema.optional(Schema.Array(RequiredSetting)),
   /**
    * The node whose command has begun, as it was before. Until it is done it may go down at any time, so no other node
    * has a turn.

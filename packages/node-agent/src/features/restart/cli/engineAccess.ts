@@ -10,6 +10,7 @@ import type { EngineFlags } from "../../../direct/contact/flags.ts"
 import { openEngine, urlOfMember } from "../../../direct/survey/openEngine.ts"
 import { HandOverFailed } from "../../../engines/HandOver.ts"
 import type { Feature } from "../../../Feature.ts"
+import { formatRequired } from "../core/changedSettings.ts"
 import { displaced } from "../core/nextStep.ts"
 import { nodesOf } from "../core/nodesOf.ts"
 import type { RestartRequest, View } from "../core/RestartRequest.ts"
@@ -59,7 +60,7 @@ export const openEngineAccess = Effect.fnUntraced(function* (
 })
 
 /** The commands for the remaining nodes, and for the leaders that have not returned. */
-const howToGoOn =
+export const howToGoOn =
   (contact: Contact, flags: EngineFlags, template: ReadonlyArray<string>) => (request: RestartRequest, view: View) => {
     // The member that was given may be the one that is down.
     const others = view.nodes.flatMap(({ answers, name }) =>
@@ -80,10 +81,23 @@ const howToGoOn =
       request.acceptsUnsafeSettings === true ? ["--accept-unsafe-settings"] : [],
       request.ignored.flatMap((code) => ["--ignore", code])
     ].flat()
+    const required = (request.requiredSettings ?? []).flatMap((one) => ["--require-setting", formatRequired(one)])
     const commands = [
       ...(request.left.length === 0
         ? []
-        : [["restart", ...engineWords, "--by", request.by, ...accepted, ...request.left, "--", ...template]]),
+        : [
+            [
+              "restart",
+              ...engineWords,
+              "--by",
+              request.by,
+              ...accepted,
+              ...required,
+              ...request.left,
+              "--",
+              ...template
+            ]
+          ]),
       ...displaced(request, view)
         .slice(0, printedMovesMax)
         .map(({ group, to }) => ["leader", driverIdOf(group), "--transfer", to].concat(engineWords, unchecked))

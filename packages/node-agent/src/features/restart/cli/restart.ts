@@ -11,6 +11,7 @@ import { printable } from "../../../cli/print/table.ts"
 import { type EngineFlags, wantsEngine } from "../../../direct/contact/flags.ts"
 import { waiveIgnored } from "../../../engines/core/waivers.ts"
 import type { Feature } from "../../../Feature.ts"
+import { parseRequired } from "../core/changedSettings.ts"
 import { commandsFor, type Scope, scopeOf } from "../core/commandsFor.ts"
 import { progressFor, progressOfCommand, selectNodes } from "../core/progress.ts"
 import { requestOf } from "../core/requestOf.ts"
@@ -41,6 +42,7 @@ export interface RestartArguments {
   readonly acceptsLoss: boolean
   readonly acceptsUnchecked: boolean
   readonly acceptsUnsafeSettings: boolean
+  readonly requiredSettings: ReadonlyArray<string>
   readonly ignored: ReadonlyArray<string>
   readonly dryRun: boolean
   readonly cancel: boolean
@@ -64,6 +66,13 @@ export const restart = Effect.fnUntraced(
     const template = args.includes("--") ? args.slice(args.indexOf("--") + 1) : []
     if (template[0] === "" || (template.length === 0 && (args.includes("--") || wantsEngine(engine))))
       return yield* usageError(noCommand)
+    const malformed = wanted.requiredSettings.find((text) => parseRequired(text) === undefined)
+    if (malformed !== undefined)
+      return yield* usageError(
+        printable(
+          `--require-setting takes NODE/SETTING=VALUE, such as 10.0.0.4:6379/appendonly=yes, not "${malformed}"`
+        )
+      )
     if (wanted.ignored.length > 0) {
       const { requireKnownCodes } = yield* Effect.promise(() => import("../../check/requireKnownCodes.ts"))
       yield* requireKnownCodes(features, wanted.ignored)
@@ -180,6 +189,7 @@ const withAgents = Effect.fnUntraced(function* (wanted: RestartArguments, method
 /** The names of the nodes, and the run that starts from a given progress. */
 const prepare = Effect.fnUntraced(function* <Needs>(wanted: RestartArguments, method: Method<Needs>, first: View) {
   const { acceptsLoss, acceptsUnchecked, acceptsUnsafeSettings, allowsDowntime, ignored, wait: limit } = wanted
+  const requiredSettings = wanted.requiredSettings.flatMap((text) => parseRequired(text) ?? [])
   const waived = (seen: View): View => ({ ...seen, reading: waiveIgnored(seen.reading, ignored) })
   const view = waived(first)
   if (view.nodes.length === 0)
@@ -200,7 +210,7 @@ const prepare = Effect.fnUntraced(function* <Needs>(wanted: RestartArguments, me
       view,
       progress,
       request: requestOf(
-        { by, allowsDowntime, acceptsLoss, acceptsUnchecked, acceptsUnsafeSettings, ignored },
+        { by, allowsDowntime, acceptsLoss, acceptsUnchecked, acceptsUnsafeSettings, ignored, requiredSettings },
         progress,
         view
       )

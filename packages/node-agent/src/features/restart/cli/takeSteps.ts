@@ -2,7 +2,7 @@
 import type { Finding } from "@coterie/election"
 import { fewOf, groupName, listed, shellLine } from "@coterie/election/rules"
 import { monotonicMillis } from "@coterie/membership"
-import { Cause, Duration, Effect, Exit, Fiber, Result } from "effect"
+import { Cause, Duration, Effect, Equal, Exit, Fiber, Result } from "effect"
 
 import { afterChange, CliFailure, exitCode, refusedError } from "../../../cli/exit.ts"
 import { note } from "../../../cli/print/output.ts"
@@ -11,7 +11,7 @@ import { diagnose } from "../../../engines/core/diagnose.ts"
 import { titleOf } from "../../../engines/core/leadership.ts"
 import { findingsOf } from "../../../engines/core/okToStop.ts"
 import type { Move } from "../../../engines/HandOver.ts"
-import { changedSettings } from "../core/changedSettings.ts"
+import { changedSettings, missingSettings } from "../core/changedSettings.ts"
 import { sampleOf } from "../core/checkData.ts"
 import { failureLines, findingLines } from "../core/failureLines.ts"
 import { usualReturnMillis, waitedMillis } from "../core/knownFaults.ts"
@@ -119,6 +119,7 @@ const decide = Effect.fnUntraced(function* <R>(run: Run<R>) {
   const isReturning = result !== undefined && waitedMillis(samples, result.endedAtMillis) < usualReturnMillis
   yield* look(run, isReturning ? "fresh" : "thorough")
   yield* noteChangedSettings(run)
+  yield* rememberMissingSettings(run)
   const step = nextStep(run.request, run.view)
   if (step._tag === "Wait")
     return yield* new NotYet({
@@ -150,6 +151,17 @@ const noteChangedSettings = Effect.fnUntraced(function* <R>(run: Run<R>) {
   for (const sentence of sentences) if (!shownSettings.has(sentence)) yield* note(printable(`  note: ${sentence}`))
 })
 
+/**
+ * The next run cannot see what a node had before its restart. If this save fails, the one that ends the turn makes up
+ * for it.
+ */
+const rememberMissingSettings = Effect.fnUntraced(function* <R>(run: Run<R>) {
+  const requiredSettings = missingSettings(run.request, run.view.reading)
+  run.request = { ...run.request, requiredSettings }
+  if (!Equal.equals(requiredSettings, run.progress.requiredSettings ?? []))
+    yield* Effect.ignore(save(run, {}, Duration.zero))
+})
+
 /** The lines of those causes that have not been printed yet. */
 const unshown = <R>(run: Run<R>, causes: ReadonlyArray<Finding> = []): ReadonlyArray<string> => {
   const { shownCauses = [] } = run
@@ -176,7 +188,7 @@ const look = Effect.fnUntraced(function* <R>(run: Run<R>, reading: "fresh" | "th
 const silentIn = ({ nodes }: View) => nodes.filter(({ answers }) => !answers).map(({ name }) => name)
 
 const save = Effect.fnUntraced(function* <R>(run: Run<R>, change: Partial<RestartProgress>, limit = run.limit) {
-  const progress = { ...run.progress, ...change }
+  const progress = { ...run.progress, requiredSettings: run.request.requiredSettings, ...change }
   yield* run.access.save?.(progress, limit) ?? Effect.void
   run.progress = progress
 })

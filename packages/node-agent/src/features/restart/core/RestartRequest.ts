@@ -1,6 +1,7 @@
 /** The input of a restart's decisions: the operator's request, and a view of the engine. */
 import type { EngineMember, EngineReading, ReplicaCopy, ReplicaGroup } from "@coterie/election"
 
+import type { RequiredSetting } from "../../drain/intents/Turn.ts"
 import type { RestartNode } from "../responses.ts"
 import type { Scope } from "./commandsFor.ts"
 
@@ -27,6 +28,8 @@ export interface RestartRequest {
   readonly baseline: EngineReading
   /** The members of this run's turns, as they were just before their commands. */
   readonly stoppedMembers?: ReadonlyArray<EngineMember> | undefined
+  /** What nodes have lost in this run or an earlier one, and have not been seen with since. */
+  readonly requiredSettings?: ReadonlyArray<RequiredSetting> | undefined
   /** Whether a turn has ended in this run. */
   readonly hasTakenTurn?: boolean | undefined
   /** By the group's title, the leader to which it has yet to return. */

@@ -7,7 +7,7 @@ import { ranksFirst, titleOf } from "../../../engines/core/leadership.ts"
 import { lostFollowers } from "../../../engines/core/mayLead.ts"
 import { handoverOf, unreadFacts } from "../../../engines/core/unreadFacts.ts"
 import type { Move } from "../../../engines/HandOver.ts"
-import { unsafeSettings } from "./changedSettings.ts"
+import { unrestoredSettings, unsafeSettings } from "./changedSettings.ts"
 import { checkData } from "./checkData.ts"
 import { atBest } from "./foresee.ts"
 import { knownFaults, waitedMillis } from "./knownFaults.ts"
@@ -48,6 +48,7 @@ const approachTurn = (request: RestartRequest, view: View): RestartStep => {
   const plan = planTurns(request, view)
   const blockers = blockersOf(plan)
   const lasting = [
+    ...unrestoredSettings(request, view.reading),
     ...unplaced(request, view),
     ...unwatchable(request, view),
     ...(blockers.length === 0 ? [] : lastingBlockers(request, view))

@@ -24,7 +24,7 @@ export const progressFor = (
   nodes: ReadonlyArray<string>,
   earlier: RestartProgress | undefined
 ): RestartProgress | { readonly refusal: string } => {
-  const { done = [], inTurn, left = [], started } = earlier ?? {}
+  const { done = [], inTurn, left = [], requiredSettings, started } = earlier ?? {}
   if (started !== undefined && !nodes.includes(started.node))
     return {
       refusal: `an earlier restart stopped at ${started.node}, which may still go down; restart ${started.node} too, or run coterie restart --cancel`
@@ -32,7 +32,11 @@ export const progressFor = (
   const planned = new Set([...done, ...left])
   const isSame = planned.size === nodes.length && nodes.every((node) => planned.has(node))
   const interrupted = { started, ...(started && inTurn && { inTurn }) }
-  return { ...(isSame ? { ...carried(earlier), done, left } : { done: [], left: nodes }), ...interrupted }
+  return {
+    ...(isSame ? { ...carried(earlier), done, left } : { done: [], left: nodes }),
+    ...interrupted,
+    ...(requiredSettings && { requiredSettings })
+  }
 }
 
 const carried = ({ command, homes }: Partial<RestartProgress> = {}) => ({
@@ -42,7 +46,7 @@ const carried = ({ command, homes }: Partial<RestartProgress> = {}) => ({
 
 /** What another command has done does not count for this one. The node at which it stopped still goes first. */
 export const progressOfCommand = (progress: RestartProgress, command: string): RestartProgress => {
-  const { done, homes, inTurn, left, started } = progress
+  const { done, homes, inTurn, left, requiredSettings, started } = progress
   return progress.command === command
     ? progress
     : {
@@ -51,7 +55,8 @@ export const progressOfCommand = (progress: RestartProgress, command: string): R
         started: started && { ...started, succeeded: undefined },
         command,
         homes,
-        inTurn
+        inTurn,
+        ...(requiredSettings && { requiredSettings })
       }
 }
 

@@ -8,7 +8,7 @@ import type { RestartRequest, View } from "./RestartRequest.ts"
 
 /** What the operator's flags say. */
 export type Terms = Pick<RestartRequest, "acceptsLoss" | "acceptsUnchecked" | "allowsDowntime" | "by"> &
-  Partial<Pick<RestartRequest, "acceptsUnsafeSettings" | "ignored">>
+  Partial<Pick<RestartRequest, "acceptsUnsafeSettings" | "ignored" | "requiredSettings">>
 
 /**
  * A turn at which an earlier run stopped is only waited for if its command succeeded and its nodes have restarted.
@@ -16,7 +16,7 @@ export type Terms = Pick<RestartRequest, "acceptsLoss" | "acceptsUnchecked" | "a
  */
 export const requestOf = (
   terms: Terms,
-  { done, homes, left, started }: RestartProgress,
+  { done, homes, left, requiredSettings = [], started }: RestartProgress,
   view: View
 ): RestartRequest => {
   // A restart is not expected to fix a faulty copy, so handing back to one would be refused at the very end.
@@ -31,6 +31,7 @@ export const requestOf = (
     done,
     left,
     originalLeaders: { ...Object.fromEntries(leaders), ...homes },
+    requiredSettings: [...requiredSettings, ...(terms.requiredSettings ?? [])],
     unmovable: [],
     interrupted: started?.node
   }
