@@ -83,7 +83,7 @@ cluster: e2e
 node: { id: n${index + 1}, stateFolder: "${folder}/state" }
 api: { ops: "${address}:7480", ${index === 2 ? "allowPlaintext: true" : guards} }
 peer: { listen: "${address}:7481" }
-membership: { mode: heartbeat, interval: 200ms, deadAfter: 2s, keys_file: "${keys}", peers: [${peers.join(", ")}] }
+membership: { mode: heartbeat, interval: 1s, deadAfter: 10s, keys_file: "${keys}", peers: [${peers.join(", ")}] }
 drain: { readinessDelay: 0s }
 `,
           atEnd
@@ -124,14 +124,15 @@ drain: { readinessDelay: 0s }
       assert.strictEqual((await ask(1, 0, "operator", "undrain", "n3")).code, 0)
     })
 
-    it("take no orders without a token but on their own machine, and none from web pages", async () => {
+    it("take orders without a token only from a command on their own machine, and none from web pages", async () => {
       const remote = await ask(1, 2, undefined, "resume")
       assert.strictEqual(remote.code, 5, remote.stderr)
       assert.include(remote.stderr, "this can be changed from the node's own machine only, not from 10.88.0.2")
       assert.strictEqual((await ask(2, 2, undefined, "resume")).code, 0)
-      assert.match(await send(0, 0, {}), /^200 /)
+      assert.strictEqual((await ask(0, 0, undefined, "resume")).code, 0)
+      assert.match(await send(0, 0, {}), /^401 .*only the commands of root and of the agent's own user/)
       assert.match(await send(0, 0, { host: "shop.example" }), /^401 .*shop\.example/)
-      assert.match(await send(1, 0, {}), /^401 .*from the node's own machine only, not from 10\.88\.0\.2/)
+      assert.match(await send(1, 0, {}), /^401 .*from 10\.88\.0\.2 this needs a token/)
       const token = (await readFile(join(folder, "operator"), "utf8")).trim()
       const authorization = `Bearer ${token}`
       assert.match(await send(1, 0, { authorization }), /^200 /)

@@ -80,7 +80,7 @@ describe.skipIf(!requireEngine("postgres", "shards with state").available)(
         processes: [a],
         raiseAll,
         start
-      } = await startCluster(["a"], {})
+      } = await startCluster(["a"], { lease: "6 seconds" })
       const b = await start("b", { faults: { open: "held" } })
       await until(async () => (await b.ask("seen")).opens === 2)
       await raiseAll(b)
