@@ -170,8 +170,8 @@ export const describeStoreFaults = (engine: keyof typeof engines, which: keyof t
       it(`when ${name}`, { timeout: 240_000 }, async () => {
         try {
           await fault.begin(store)
-          await allSay(store, fault)
-          await assertAllAgree(store, fault)
+          assert.isNotEmpty(await allSay(store, fault), "no agent is left to say it")
+          await allAgree(store, fault)
         } finally {
           await fault.end(store)
           await allSay(store)
@@ -216,7 +216,7 @@ const allSay = (store: Store, fault?: Fault) =>
   )
 
 /** That events, metrics, exit codes and the view of the store say the same. */
-const assertAllAgree = async (store: Store, fault: Fault) => {
+const allAgree = async (store: Store, fault: Fault) => {
   const agents = [...store.fleet.agents]
   const [first] = agents
   if (first === undefined) return assert.fail("no agent")

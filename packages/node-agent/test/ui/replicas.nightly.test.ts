@@ -174,6 +174,12 @@ describe.skipIf(!hasBrowser)("the card of replicas", () => {
     await page.route("**/v1/status", (route) => route.fulfill({ json: { ...status, decided: { drained: ["n1"] } } }))
     await page.waitForResponse("**/drain")
     await sees(card(page, "Nodes"), /^draining$/)
+    assert.strictEqual(
+      await card(page, "Nodes")
+        .getByText(/^drained$/)
+        .count(),
+      0
+    )
     report.holds = []
     await sees(card(page, "Nodes"), /^drained$/)
     await page.route("**/drain", (route) => route.abort())

@@ -17,8 +17,7 @@ const startStore = Effect.fnUntraced(function* (
   trust: { readonly keys: ReadonlyArray<string> } | { readonly plaintext: true },
   strategy: "voters" | "none" = "none",
   interval = "20ms",
-  group = "orders",
-  sections = {}
+  { group = "orders", sections = {} } = {}
 ) {
   const voters = ["db1", "db2", "db3"]
   const world = yield* Layer.build(InMemoryGroups.layer({ groups: { [group]: { leader: "db1", voters } } }))
@@ -167,7 +166,7 @@ describe("coterie leader GROUP --transfer NODE", () => {
   it.effect("pins and unpins a group with a long name", () =>
     Effect.gen(function* () {
       const group = `orders/${"x".repeat(300)}/eu`
-      const { run } = yield* startStore({ keys: [newSwimKey()] }, "voters", "200ms", group)
+      const { run } = yield* startStore({ keys: [newSwimKey()] }, "voters", "200ms", { group })
       yield* eventually(run("n4", "pin", "group", group, "n2"), ({ exit }) => Exit.isSuccess(exit))
       assert.match((yield* run("n3", "pin")).out, /group orders\/x+~[0-9a-f]{16}~x+\/eu .*db2/)
       assert.isTrue(Exit.isSuccess((yield* run("n2", "unpin", "group", group)).exit))
@@ -218,7 +217,7 @@ describe("a handover of a group", () => {
   it.effect("is not awaited by a drain once every other voter is drained too", () =>
     Effect.gen(function* () {
       const acting = { locality: { mode: "act" } }
-      const { run } = yield* startStore({ keys: [newSwimKey()] }, "voters", "200ms", "orders", acting)
+      const { run } = yield* startStore({ keys: [newSwimKey()] }, "voters", "200ms", { sections: acting })
       for (const node of ["n2", "n3"])
         yield* eventually(run("n4", "drain", node, "--force"), ({ exit }) => Exit.isSuccess(exit))
       const last = yield* run("n2", "drain", "n1", "--force", "--wait", "--timeout", "20s")

@@ -16,8 +16,8 @@ export const isOfMachine = (path: string, certificate: X509Certificate): boolean
 /** Only `init --platform`, `join --tls` and `cert node` write these files. */
 export const isPlatformDirectory = Effect.fnUntraced(function* (folder: string) {
   for (const path of globSync(["operator.token", "node.pem", "*/node.pem"], { cwd: folder })) {
-    const [certificate] = yield* Effect.orElseSucceed(readCertificates(join(folder, path)), () => [])
-    if (certificate === undefined || isOfMachine(path, certificate)) return true
+    const found = yield* Effect.orElseSucceed(readCertificates(join(folder, path)), () => undefined)
+    if (found === undefined || isOfMachine(path, found[0])) return true
   }
   return false
 })
