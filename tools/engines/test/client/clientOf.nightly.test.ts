@@ -32,11 +32,11 @@ const clusters = [
     })),
     1
   ]
-]
+] as const
 
 for (const [kind, engine, start, leaders] of clusters)
   it.live.skipIf(!requireEngine(engine, "the judges' clients").available)(
-    `the client of ${String(kind)} reads back what it wrote, names the leaders, and rejects once the node is gone`,
+    `the client of ${kind} reads back what it wrote, names the leaders, and rejects once the node is gone`,
     () =>
       Effect.gen(function* () {
         const { entry, nodes } = yield* start

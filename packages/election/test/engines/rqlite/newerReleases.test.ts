@@ -15,7 +15,7 @@ const survey = surveyOf(leader.members, ({ id, peerAddress }) => ({ ...leader, i
 const n3 = leader.members.find(({ id }) => id === "n3").origin
 
 /** The nodes refuse `PRAGMA quick_check`, as from 10.11.2 on. `countAtN3` is what n3 answers to a count. */
-const inspect = Effect.fnUntraced(function* (countAtN3, isFileDamaged?) {
+const inspect = Effect.fnUntraced(function* (countAtN3: object, isFileDamaged?: Parameters<typeof askData>[3]) {
   const resultOf = (origin: string, sql: string) => {
     if (sql.includes("quick_check")) return { error: "not authorized" }
     if (sql.includes("pragma_table_info")) return { values: [["orders", "id", null, null, null]] }

@@ -60,7 +60,7 @@ const segmentBytes = 64_000_000
 const requireRoomForLog = Effect.fnUntraced(function* (dataDirectory: string, quota: number, freeBytes: number) {
   const { length } = yield* attempt("list its log", () => readdir(join(dataDirectory, walPath)))
   if (length > 3 && freeBytes < Math.min(quota, length * segmentBytes) + 2 * segmentBytes)
-    yield* Effect.fail("further writes would fill its disk with etcd's log; make room there")
+    return yield* Effect.fail("further writes would fill its disk with etcd's log; make room there")
 })
 
 /** etcd's default for the largest request. */

@@ -63,7 +63,9 @@ const withEngine = (run) => {
   })
 }
 
-const stoppedAfterOne = Effect.fnUntraced(function* (entrance) {
+type Restart = (terms?, nodes?, command?) => Effect.Effect<string>
+
+const stoppedAfterOne = Effect.fnUntraced(function* (entrance: (run) => Restart) {
   const { cluster, run } = makeCluster()
   const restart = entrance(run)
   assert.match(yield* restart(), /^1: appendonly on n1 was "yes"/)
