@@ -26,7 +26,7 @@ on("etcd", "a cancel takes the learner and the drain back, and a dead node is re
   assert.include(await fleet.coterie("n1", replace, 5), "n3 does not answer; start it, or add --dead")
   const second = fleet.begin("n1", `${replace} --dead`)
   const command = await printedCommand(second)
-  await fleet.untilStatusSays("n2", /"dead":1/)
+  await fleet.untilStatusSays("n2", /"alive":2,"suspect":0/)
   await fleet.untilStatusSays(
     "n2",
     new RegExp(`"problems":\\[\\],"notes":\\["learner \\w+ was added at http://${place.peerAddress}, `)

@@ -1,6 +1,6 @@
 /** How soon shards run after processes come and go, on the test clock: as `docs/developers/deploys.md` promises. */
 import { assert, describe, it } from "@effect/vitest"
-import { Effect } from "effect"
+import { Duration, Effect } from "effect"
 
 import { count, finish, makeShardsCluster, until } from "../support/shardProcesses.ts"
 import { makeShardRecord } from "../support/shardRecord.ts"
@@ -52,9 +52,12 @@ describe("shards run in time", () => {
       const { allRun, areEven, start, violations } = yield* makeProcesses
       const ends = yield* Effect.forEach(names, (node) => Effect.map(start(node), ({ end }) => end("interrupted")))
       yield* until(areEven, "every process to have its share")
-      const [stopped] = yield* finish(Effect.all(ends, { concurrency: "unbounded" }))
+      const [, stops] = yield* finish(Effect.forEach(ends, (end) => Effect.timed(end), { concurrency: "unbounded" }))
+      const [, second, last] = stops.map(([took]) => Duration.toMillis(took)).toSorted((one, other) => one - other)
       // Nobody is left to take the shards, which each process hears at once.
-      assert.isAtMost(stopped, 200)
+      assert.isAtMost(second, 200)
+      // The last one cannot elect a coordinator to confirm its release, and gives up after 2 s.
+      assert.isAtMost(last, 2200)
       for (const node of names) yield* start(node)
       // Leases last 7.5 s with this timing.
       assert.isAtMost(yield* until(() => allRun(), "every shard to run"), 7500 + 5000)
