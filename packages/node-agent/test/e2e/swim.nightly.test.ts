@@ -119,7 +119,7 @@ describe("agents on SWIM", () => {
     assert.strictEqual(await ready("n2"), 503, "also before it has heard from the others")
     await see(cluster.agents.values(), allAlive)
     const { stdout } = await coterie(agent("n3"), "drain")
-    assert.match(stdout, /^drained: n2\n.*127.0.0.1 drained n2: new disk/)
+    assert.match(stdout, /^drained: n2\n.*127.0.0.1 \(claims to be .+\) drained n2: new disk/)
 
     assert.strictEqual((await coterie(agent("n3"), "undrain", "n2")).stdout, "n2 is no longer drained\n")
     await eventually(
