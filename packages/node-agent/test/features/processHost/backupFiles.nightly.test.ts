@@ -69,7 +69,7 @@ it.skipIf(!engine.available)(`${engine.name} refuses keys above the quota, and c
   const full = await databaseWith("full", "abcdefghij".split(""))
   const rewritten = await databaseWith("rewritten", "ababababab".split(""))
   const small = await machine(engine, { flags: [...flags, "--quota-backend-bytes=1000000"] })
-  assert.match(await failureOf(small.found("full", full)), /needs .* raise --quota-backend-bytes/)
+  assert.match(await failureOf(small.found("full", full)), /needs .* raise the group's --max-size/)
   const restored = await small.found("rewritten", rewritten)
   await call(restored, "kv/put", { key: btoa("c") })
   await small.host.stop(restored)
