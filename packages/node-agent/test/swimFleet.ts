@@ -5,7 +5,7 @@ import { configFrom } from "./AgentConfig.ts"
 import { type AgentParts, builtInAgent } from "./builtInAgent.ts"
 import { temporaryFolder } from "./temporaryFolder.ts"
 
-type Blocks = Required<Pick<Parameters<typeof configFrom>[0], "election" | "membership">>
+type Blocks = Parameters<typeof configFrom>[0]
 
 /** Starts agents `n1` to `n9` of one network in memory, each of which has the addresses of n1 and n2 as seeds. */
 export const makeSwimFleet = Effect.gen(function* () {
@@ -13,7 +13,7 @@ export const makeSwimFleet = Effect.gen(function* () {
   const stateFolder = yield* temporaryFolder
   return Effect.fnUntraced(function* (
     id: string,
-    { election, membership }: Blocks,
+    { membership, ...sections }: Blocks,
     parts: Omit<AgentParts, "config"> = {}
   ) {
     const config = yield* configFrom({
@@ -22,7 +22,7 @@ export const makeSwimFleet = Effect.gen(function* () {
       api: { ops: "127.0.0.1:0" },
       peer: { listen: "127.0.0.1:0" },
       membership: { seeds: ["127.0.0.1:1", "127.0.0.1:2"], ...membership },
-      election
+      ...sections
     })
     const swimTransport = network.layer(`127.0.0.1:${id.slice(1)}`)
     return yield* Layer.build(builtInAgent({ config, swimTransport, ...parts }))
