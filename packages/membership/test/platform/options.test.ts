@@ -5,6 +5,7 @@ import {
   checkOptions,
   duration,
   OptionInvalid,
+  readTime,
   Time,
   timeProblem,
   withDefault,
@@ -28,12 +29,18 @@ const Options = Schema.Struct({
 )
 
 describe("times among options", () => {
+  it("refuses months and years, which Effect would ignore", () => {
+    for (const text of ["P1MT5S", "P1YT5S"]) assert.strictEqual(readTime(Temporal.Duration.from(text))._tag, "None")
+  })
+
   it.effect.each([
     ["text", "5 seconds"],
     ["short text", "5s"],
     ["short text in ms", "5000ms"],
     ["an object", { seconds: 5 }],
     ["an object of several units", { seconds: 4, milliseconds: 1000, days: undefined }],
+    ["a Temporal.Duration", Temporal.Duration.from("PT5S")],
+    ["the fields of one", { years: 0, months: 0, seconds: 5 }],
     ["milliseconds", 5000],
     ["nanoseconds", 5_000_000_000n],
     ["seconds and nanoseconds", [5, 0]],
