@@ -10,13 +10,19 @@ import type { Runs } from "./core/runs.ts"
 import type { Tick } from "./core/ticks.ts"
 
 /**
- * A process replaces this note if it cannot read it, and drops fields that it does not know. So the format must stay as
- * it is.
+ * A process replaces this note if it cannot read it, and drops fields that it does not know. So a new field must be
+ * optional, and safe to lose.
  */
 const TicksNote = Schema.Struct({
   version: Schema.Literal(1),
   ticks: Schema.Array(
-    Schema.Struct({ job: Schema.String, atMillis: Schema.Int, periodMillis: Schema.Int, id: Schema.String })
+    Schema.Struct({
+      job: Schema.String,
+      atMillis: Schema.Int,
+      periodMillis: Schema.Int,
+      id: Schema.String,
+      earlyMillis: Schema.optionalKey(Schema.Int)
+    })
   )
 })
 

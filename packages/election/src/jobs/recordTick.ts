@@ -3,8 +3,8 @@ import { logSeldom } from "@coterie/membership/internal/logSeldom"
 import { Clock, Duration, Effect, Schedule } from "effect"
 
 import type { LeaseStore, LeaseStoreError } from "../stores/LeaseStore.ts"
-import { comeTooOften, type Ending, hasRun, type Run, type Runs, shortError, withRun } from "./core/runs.ts"
-import { isManual, isOvertaken, judgeTick, manualEntryOf, type Tick } from "./core/ticks.ts"
+import { type Ending, hasRun, type Run, type Runs, shortError, withRun } from "./core/runs.ts"
+import { asRecorded, isManual, isOvertaken, judgeTick, manualEntryOf, type Tick } from "./core/ticks.ts"
 import { type Opened, readRuns, readTicks } from "./jobNotes.ts"
 import { fieldsOf } from "./tickFields.ts"
 import type { TickLease } from "./tickLease.ts"
@@ -19,7 +19,7 @@ const skipped = (reason: string): NotRun => ({ _tag: "Skipped", reason })
 const judge = Effect.fnUntraced(function* (tick: Tick) {
   const { replace, ticks } = yield* readTicks(tick.job)
   const verdict = isManual(tick) ? "due" : judgeTick(ticks, tick, yield* Clock.currentTimeMillis)
-  const entry = isManual(tick) ? { ...tick, job: manualEntryOf(tick.job) } : tick
+  const entry = isManual(tick) ? { ...tick, job: manualEntryOf(tick.job) } : asRecorded(ticks, tick)
   const record = { ticks: [...ticks.filter(({ job }) => job !== entry.job), entry] }
   if (verdict !== "done") return { verdict, settled: undefined, replace, record }
   yield* warnOfChangedPeriod(ticks, tick)
@@ -82,9 +82,7 @@ export const recordOutcome = Effect.fnUntraced(function* (
   }
   const write = Effect.fnUntraced(function* ({ replace, ...runs }: Opened<Runs>) {
     const by = lease.holder()
-    if (by === undefined || !(yield* replace(withRun(runs, run), by))) return false
-    yield* warnOfUnalignedTicks(runs, tick)
-    return true
+    return by !== undefined && (yield* replace(withRun(runs, run), by))
   })
   const readAndWrite = Effect.flatMap(readRuns(tick.job), write).pipe(
     Effect.orElseSucceed(() => false),
@@ -110,12 +108,3 @@ const warnOfChangedPeriod = (record: ReadonlyArray<Tick>, tick: Tick): Effect.Ef
     { ...fieldsOf(tick), periodMillis: tick.periodMillis, otherPeriodMillis: last.periodMillis }
   ).pipe(logSeldom(`period changed: ${tick.job}`))
 }
-
-/** After a run was recorded, warns if the job's schedule does not fit its `period`. */
-const warnOfUnalignedTicks = (runs: Runs, tick: Tick): Effect.Effect<void> =>
-  comeTooOften(runs, tick)
-    ? Effect.logWarning(
-        "the job runs more often than its period, because its ticks are not aligned; call it at fixed times of the clock, as cron or @Cron does, not from setInterval or @Interval",
-        { ...fieldsOf(tick), periodMillis: tick.periodMillis }
-      ).pipe(logSeldom(`ticks unaligned: ${tick.job}`))
-    : Effect.void

@@ -385,17 +385,19 @@ it.effect(
 )
 
 it.effect.each([
-  ["warns of interval timers that tick at different moments", [0, 20, 40], 1],
-  ["does not warn of clocks that differ by less than half a period", [0, 10, 29], 0]
-])("%s", ([, offsets, count]) =>
-  inWorld(function* ({ a, b, warnings }) {
+  [
+    "runs once in a period for interval timers that tick at different moments",
+    [0, 20, 40],
+    [0, 40, 100, 160, 220, 280]
+  ],
+  ["runs each tick of clocks that differ by less than half a period", [0, 10, 29], [0, 60, 149, 180, 240]]
+])("%s", ([, offsets, seconds]) =>
+  inWorld(function* ({ a, b, runs, warnings }) {
     for (let second = 0; second < 300; second++) {
       // The earliest caller misses a tick, so a late run comes before a punctual one.
       if (offsets.includes(second % 60) && second !== 120 && second !== 130) yield* (second % 60 === 0 ? a : b).tick()
       yield* TestClock.adjust("1 second")
     }
-    const unaligned = /more often than its period.*as cron or @Cron does/
-    assert.strictEqual(Math.min(1, warnings.length), count)
-    for (const warning of warnings) assert.match(warning, unaligned)
+    assert.deepStrictEqual([runs.map(({ atMillis }) => Math.floor(atMillis / 1000)), warnings], [seconds, []])
   })()
 )

@@ -44,16 +44,6 @@ export const hasRun = ({ recent }: Runs, tick: Tick): boolean =>
     return !isManual(other) && !isBefore(other, tick) && !isBefore(tick, other)
   })
 
-/**
- * Whether the runs up to this tick's are closer together than a schedule allows. Clocks and delays shorten any number
- * of periods by less than half of one. Timers that tick at different moments in each process shorten every period.
- */
-export const comeTooOften = ({ recent }: Runs, tick: Tick): boolean =>
-  !isManual(tick) &&
-  recent
-    .filter(({ atMillis, periodMillis }) => periodMillis === tick.periodMillis && atMillis < tick.atMillis)
-    .some(({ atMillis }, index, { length }) => tick.atMillis - atMillis < (length - index - 0.5) * tick.periodMillis)
-
 /** The tick with the name of its process in its id. One write then records both. */
 export const signed = (tick: Tick, self: string): Tick => ({ ...tick, id: holderName(self, tick.id) })
 

@@ -9,6 +9,11 @@
  * So two ticks less than half a period apart count as one, and a tick is recorded before its job runs. A crash between
  * the two loses that run, but no tick runs twice.
  *
+ * Timers that started at different moments tick all through the period, and that rule alone would let two of them run
+ * in each. So a tick that comes early counts as if it had come on time: after runs at 12:00 and 12:36, the next one is
+ * measured from 13:00. Callers on a cron schedule lose nothing by that, because none of their ticks counts as later
+ * than their latest clock has seen it.
+ *
  * Unlike the election, this compares the wall clocks of different machines. They must differ by less than half a
  * period.
  */
@@ -22,6 +27,8 @@ export interface Tick {
   readonly periodMillis: number
   /** Random, so that a process recognizes its own write after the store's answer was lost. */
   readonly id: string
+  /** In a recorded tick: how long before its time it came. */
+  readonly earlyMillis?: number
 }
 
 /** Whether an operator has asked for this run. It uses up no tick of the schedule. */
@@ -42,11 +49,30 @@ export type Verdict = "due" | "dueDespiteFuture" | "done" | "expired"
 export const judgeTick = (record: ReadonlyArray<Tick>, tick: Tick, nowMillis: number): Verdict => {
   const last = record.find(({ job }) => job === tick.job)
   const halfMillis = tick.periodMillis / 2
-  const isCovered = last !== undefined && last.id !== tick.id && !isBefore(last, tick)
+  const isCovered = last !== undefined && last.id !== tick.id && !isBefore(onTime(last, tick), tick)
   const isFuture = isCovered && last.atMillis >= Math.max(tick.atMillis, nowMillis) + halfMillis
   if (isCovered && !isFuture) return "done"
   if (nowMillis - tick.atMillis >= tick.periodMillis) return "expired"
   return isFuture ? "dueDespiteFuture" : "due"
+}
+
+/** The recorded tick as if it had come on time. After a change of the period, its old schedule no longer counts. */
+const onTime = (last: Tick, { periodMillis }: Tick): Tick =>
+  last.periodMillis === periodMillis ? { ...last, atMillis: last.atMillis + (last.earlyMillis ?? 0) } : last
+
+/**
+ * A tick is on time after this share of the period. The rest lets an early tick be forgotten, and keeps a monthly job
+ * with a period of 31 days from losing a tick.
+ */
+const onTimeShare = 0.98
+
+/** A tick that is due, as it is recorded. */
+export const asRecorded = (record: ReadonlyArray<Tick>, tick: Tick): Tick => {
+  const last = record.find(({ job }) => job === tick.job)
+  if (last?.id === tick.id) return last
+  if (last?.periodMillis !== tick.periodMillis || last.atMillis > tick.atMillis) return tick
+  const earlyMillis = Math.floor(onTime(last, tick).atMillis + onTimeShare * tick.periodMillis - tick.atMillis)
+  return earlyMillis > 0 ? { ...tick, earlyMillis } : tick
 }
 
 /**

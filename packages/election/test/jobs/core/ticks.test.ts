@@ -1,7 +1,7 @@
 import * as fc from "fast-check"
 import { assert, it } from "vitest"
 
-import { judgeTick, type Tick } from "../../../src/jobs/core/ticks.ts"
+import { asRecorded, judgeTick, type Tick } from "../../../src/jobs/core/ticks.ts"
 
 const at = (atMillis: number, id = "other"): Tick => ({
   job: "report",
@@ -26,6 +26,31 @@ it.each([
 })
 
 const small = (max: number) => fc.integer({ min: 0, max })
+
+/** How many of the ticks at these times run. */
+const countRuns = (times, periodMillis = 1000) => {
+  let record = []
+  return times.filter((atMillis, index) => {
+    const tick = { ...at(atMillis, String(index)), periodMillis }
+    const isDue = judgeTick(record, tick, atMillis) === "due"
+    if (isDue) record = [asRecorded(record, tick)]
+    return isDue
+  }).length
+}
+
+it("runs about once in a period, whenever the replicas' timers have started", async () => {
+  await fc.assert(
+    fc.property(fc.array(small(999), { minLength: 1, maxLength: 30 }), (phases) => {
+      const times = Array.from({ length: 100 }, (_, round) => phases.map((phase) => 1000 * round + phase)).flat()
+      assert.closeTo(countRuns(times.toSorted((one, other) => one - other)), 101.5, 2.5)
+    })
+  )
+})
+
+it("runs a monthly job with a period of 31 days in every month", () => {
+  const months = Array.from({ length: 240 }, (_, month) => Date.UTC(2030, month))
+  assert.strictEqual(countRuns(months, 31 * 86_400_000), 240)
+})
 
 it("runs no tick twice, and skips none that a leader holds within a period, whoever leads when", async () => {
   // A timer fires up to 200 ms late, and the clocks differ by up to 290 ms: together less than half a period.
@@ -53,7 +78,7 @@ it("runs no tick twice, and skips none that a leader holds within a period, whoe
         if (verdict === "due") {
           assert.notInclude(ran, round)
           ran.push(round)
-          record = [tick]
+          record = [asRecorded(record, tick)]
         } else if (verdict === "done") assert.isAtLeast(Math.max(...ran), round)
         else assert.deepStrictEqual([verdict, nowMillis - tick.atMillis >= 1000], ["expired", true])
       }
