@@ -1,21 +1,22 @@
-/** Keeps the shards' secret from roles that may only read the table, as default privileges often allow. */
+/** Keeps the shards' secret from roles that take no part in the cluster, as default privileges often allow. */
 import { logSeldom } from "@coterie/membership/internal/logSeldom"
 import { Effect } from "effect"
 
-import { Unavailable } from "../../ConsensusGroups.ts"
+import { Unauthorized, Unavailable } from "../../ConsensusGroups.ts"
 import type { SqlStatement } from "../leaseSql.ts"
 import type { LeaseStore } from "../LeaseStore.ts"
 import { makeStoreCall, onceDone } from "../storeCall.ts"
 import type { PostgresClient } from "./postgresClient.ts"
 import type { PostgresTarget } from "./postgresConnections.ts"
+import { outsiders, revokeAll } from "./postgresOutsiders.ts"
 import type { PostgresTable } from "./postgresTable.ts"
 
 /** The record in which shards keep their secret. */
 const secretRecord = "#secret"
 
 /**
- * Adds a row policy when the secret is first used, so the tables of other programs stay as they are. So does a table
- * whose owner has enabled row security: a further policy could widen it.
+ * Adds a row policy when the secret is first used, so the tables of other programs stay as they are. While another role
+ * could read the secret, none is written.
  */
 export const hidingSecret = Effect.fnUntraced(function* (
   store: LeaseStore["Service"],
@@ -23,14 +24,14 @@ export const hidingSecret = Effect.fnUntraced(function* (
 ) {
   const addPolicy = Effect.gen(function* () {
     const name = yield* table.name
-    const [{ is_owner: isOwner, is_secured: isSecured } = {}] = (yield* table.explain(client.run(lookUp(name)))).rows
-    if (isSecured === true) return
-    const statements = policyFor(name)
-    if (isOwner !== true)
-      return yield* Effect.logWarning(
-        "every role that may read the table of leases can read the shards' secret; only the table's owner can change that",
-        { run: statements.join("; ") }
-      )
+    const [found = {}] = (yield* table.explain(client.run(lookUp(name)))).rows
+    const statements = found["is_hidden"] === true ? [] : policyFor(name, found["is_secured"] === true)
+    const revoke = typeof found["outsiders"] === "string" ? [revokeAll(name, found["outsiders"])] : []
+    if (statements.length > 0 && found["is_owner"] !== true) return yield* refuse(name, [...revoke, ...statements])
+    if (statements.length > 0) yield* run(name, statements)
+    return yield* revoke.length > 0 ? refuse(name, revoke) : Effect.void
+  })
+  const run = Effect.fnUntraced(function* (name: string, statements: ReadonlyArray<string>) {
     // Renewals queue behind a statement that waits for the table's lock.
     const transaction = ["SET LOCAL lock_timeout = 100", ...statements].map((sql) => ({ sql, parameters: [] }))
     yield* client.waitingForLocks([transaction]).pipe(
@@ -51,17 +52,42 @@ export const hidingSecret = Effect.fnUntraced(function* (
   } satisfies LeaseStore["Service"]
 })
 
+const refuse = (table: string, statements: ReadonlyArray<string>): Effect.Effect<never, Unauthorized> => {
+  const run = statements.join("; ")
+  return Effect.logError(exposed, { run }).pipe(
+    logSeldom(`secret exposed: ${table}`),
+    Effect.andThen(Effect.fail(new Unauthorized({ detail: `${exposed}: ${run}` })))
+  )
+}
+
+const exposed =
+  "other roles could read the shards' secret in the table of leases, so shards without a secret do not start; set the option secret, or have the table's owner run these statements"
+
 const waitsForTable =
   "the row policy for the shards' secret needs a moment without other transactions on the table of leases; a first start waits for that"
 
+/** The owner's own policies hide the secret if they admit only roles that may update the table. */
 const lookUp = (table: string): SqlStatement => ({
-  sql: "SELECT relrowsecurity AS is_secured, pg_has_role(relowner, 'USAGE') AS is_owner FROM pg_class WHERE oid = ?1::regclass",
+  sql: `SELECT relrowsecurity AS is_secured, pg_has_role(relowner, 'USAGE') AS is_owner, ${outsiders} AS outsiders,
+    relrowsecurity AND (
+      EXISTS(SELECT FROM pg_policy WHERE polrelid = pg_class.oid AND polname = 'coterie_secret_only')
+      OR NOT EXISTS(SELECT FROM pg_policy, unnest(polroles) admitted
+        WHERE polrelid = pg_class.oid AND polname <> 'coterie_secret' AND polpermissive AND polcmd IN ('r', '*')
+          AND CASE WHEN admitted = 0 THEN TRUE ELSE NOT has_table_privilege(admitted, pg_class.oid, 'UPDATE') END)
+    ) AS is_hidden
+    FROM pg_class WHERE oid = ?1::regclass`,
   parameters: [table]
 })
 
-/** A role that may update the table could replace the secret anyway. */
-const policyFor = (table: string): ReadonlyArray<string> => [
-  `ALTER TABLE ${table} ENABLE ROW LEVEL SECURITY`,
-  `DROP POLICY IF EXISTS coterie_secret ON ${table}`,
-  `CREATE POLICY coterie_secret ON ${table} USING (name <> '${secretRecord}' OR has_table_privilege('${table.replaceAll("'", "''")}'::regclass, 'UPDATE'))`
-]
+/**
+ * A role that may update the table could replace the secret anyway. Beside the owner's own policies, ours is
+ * restrictive, so that it cannot widen them.
+ */
+const policyFor = (table: string, isSecured: boolean): ReadonlyArray<string> => {
+  const policy = isSecured ? "coterie_secret_only" : "coterie_secret"
+  return [
+    `ALTER TABLE ${table} ENABLE ROW LEVEL SECURITY`,
+    `DROP POLICY IF EXISTS ${policy} ON ${table}`,
+    `CREATE POLICY ${policy} ON ${table}${isSecured ? " AS RESTRICTIVE" : ""} USING (name <> '${secretRecord}' OR has_table_privilege('${table.replaceAll("'", "''")}'::regclass, 'UPDATE'))`
+  ]
+}

@@ -7,6 +7,7 @@ import { createLeaseTable, leaseTable, type SqlStatement } from "../leaseSql.ts"
 import type { LeaseStoreError } from "../LeaseStore.ts"
 import { noTable, ReadOnly } from "../readOnly.ts"
 import type { PostgresFailed, RunStatement } from "./postgresClient.ts"
+import { outsidersByDefault, revokeAll } from "./postgresOutsiders.ts"
 import { isCreatedMeanwhile, states } from "./postgresStates.ts"
 
 type Reason = LeaseStoreError["reason"]
@@ -39,7 +40,8 @@ export const makePostgresTable = Effect.fnUntraced(function* (run: RunStatement,
   const isReadOnly = yield* ReadOnly
   let wasThere = false
   const find = Effect.gen(function* () {
-    const { isThere, role, schema: chosen } = yield* choose(run, schema, isReadOnly ? "SELECT" : "UPDATE")
+    const look = choose(run, schema, isReadOnly ? "SELECT" : "UPDATE")
+    const { isThere, outsiders, role, schema: chosen } = yield* look
     const place = { role, table: tableIn(chosen) }
     if (!isThere) {
       if (wasThere) return yield* new ProtocolViolation({ detail: `${place.table} was there and is gone` })
@@ -47,6 +49,7 @@ export const makePostgresTable = Effect.fnUntraced(function* (run: RunStatement,
       yield* create(run, place, chosen)
     }
     wasThere = true
+    if (!isReadOnly) yield* shutOut(run, place.table, isThere ? outsiders : (yield* look).outsiders)
     yield* Ref.set(known, place)
     return place
   })
@@ -82,7 +85,7 @@ const choose = Effect.fnUntraced(function* (
 ) {
   const home = schema ?? defaultSchema
   const { rows } = yield* Effect.mapError(run(lookUp(home, privilege)), (failure) => reasonOf(failure))
-  const [{ at_home: isAtHome, on_path: onPath, role } = {}] = rows
+  const [{ at_home: isAtHome, on_path: onPath, outsiders, role } = {}] = rows
   const isHome = typeof onPath !== "string" || (schema !== undefined && isAtHome === true)
   const found = isHome ? home : onPath
   if (found !== home && privilege === "UPDATE") {
@@ -94,7 +97,8 @@ const choose = Effect.fnUntraced(function* (
   return {
     schema: found,
     isThere: isAtHome === true || found !== home,
-    role: escapeIdentifier(String(role))
+    role: escapeIdentifier(String(role)),
+    outsiders: typeof outsiders === "string" ? outsiders : undefined
   }
 })
 
@@ -102,11 +106,30 @@ const lookUp = (home: string, privilege: string): SqlStatement => ({
   sql: `SELECT current_user AS role,
     EXISTS(SELECT 1 FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace
       WHERE nspname = ?1 AND relname = '${leaseTable}') AS at_home,
+    (SELECT ${outsidersByDefault} FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace
+      WHERE nspname = ?1 AND relname = '${leaseTable}') AS outsiders,
     (SELECT nspname FROM pg_class JOIN pg_namespace ON pg_namespace.oid = relnamespace
       WHERE relname = '${leaseTable}' AND (pg_class.oid = to_regclass('${leaseTable}') OR nspname = '${defaultSchema}')
         AND has_schema_privilege(pg_namespace.oid, 'USAGE') AND has_table_privilege(pg_class.oid, ?2)
       ORDER BY nspname = '${defaultSchema}' LIMIT 1) AS on_path`,
   parameters: [home, privilege]
+})
+
+/** Takes the table from roles that have it only by default. Only its owner can do that. */
+const shutOut = Effect.fnUntraced(function* (run: RunStatement, table: string, roles: string | undefined) {
+  if (roles === undefined) return
+  const sql = revokeAll(table, roles)
+  const ask = (statement: SqlStatement) => Effect.mapError(run(statement), (failure) => reasonOf(failure))
+  const { rows } = yield* ask({
+    sql: "SELECT FROM pg_class WHERE oid = ?1::regclass AND pg_has_role(relowner, 'USAGE')",
+    parameters: [table]
+  })
+  if (rows.length === 0)
+    return yield* Effect.logWarning("other roles may change the leases; only the table's owner can end that", {
+      run: sql
+    })
+  yield* ask({ sql, parameters: [] })
+  yield* Effect.logInfo("revoked default privileges on the table of leases", { table, roles })
 })
 
 const create = (run: RunStatement, { role, table }: Place, schema: string): Effect.Effect<void, Reason> =>

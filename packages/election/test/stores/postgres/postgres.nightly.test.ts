@@ -155,6 +155,57 @@ describe.skipIf(!requireEngine("postgres", "the table of leases").available)("th
       })
     )
 
+    it.effect.each(["new", "stored"])("takes a %s table from the roles of a data API, and not from a group", (age) =>
+      Effect.gen(function* () {
+        const server = yield* database(`api_${age}`)
+        const [anon, api, group, worker] = ["anon", "api", "group", "member"].map((role) => `${role}_${age}`)
+        yield* server.query(`CREATE ROLE ${anon}; CREATE ROLE ${api} LOGIN NOINHERIT IN ROLE ${anon};
+          CREATE ROLE ${group}; CREATE ROLE ${worker} LOGIN IN ROLE ${group};
+          ALTER DEFAULT PRIVILEGES IN SCHEMA public GRANT ALL ON TABLES TO ${anon}, ${group}`)
+        if (age === "stored") yield* server.query(oldTable("public"))
+        const hasAny = server.query(
+          `SELECT has_table_privilege('${anon}', 'coterie_lease', 'SELECT, UPDATE, TRUNCATE')`
+        )
+        yield* (yield* openAs(server)).takeOver("x", claim)
+        assert.strictEqual(yield* hasAny, "false")
+        assert.strictEqual(yield* (yield* openAs(server, worker)).takeOver("y", claim), 1)
+
+        yield* server.query(`GRANT SELECT, INSERT, UPDATE ON coterie_lease TO ${anon}`)
+        yield* (yield* openAs(server)).read("x")
+        assert.strictEqual(yield* hasAny, "true")
+      })
+    )
+
+    it.effect.each([
+      ["reader", "GRANT SELECT ON coterie_lease TO ROLE"],
+      ["everyone", "GRANT ALL ON coterie_lease TO PUBLIC"],
+      ["writer", "GRANT ALL ON coterie_lease TO ROLE"],
+      [
+        "policy",
+        "GRANT SELECT ON coterie_lease TO ROLE; ALTER TABLE coterie_lease ENABLE ROW LEVEL SECURITY; CREATE POLICY own ON coterie_lease USING (true)"
+      ]
+    ])("creates no secret in a migration's table until the named statements have run: %s", ([name, grant]) =>
+      Effect.gen(function* () {
+        const server = yield* database(`migrated_${name}`)
+        const app = `app_${name}`
+        const other = `other_${name}`
+        yield* server.query(`CREATE ROLE ${app} LOGIN; CREATE ROLE ${other}; ${oldTable("public")};
+          GRANT SELECT, INSERT, UPDATE ON coterie_lease TO ${app}; ${grant.replace("ROLE", other)}`)
+        const store = yield* openAs(server, app)
+        const { message } = yield* Effect.flip(store.takeOver("#secret", claim))
+        assert.strictEqual(yield* store.takeOver("x", claim), 1)
+
+        yield* server.query("INSERT INTO coterie_lease VALUES('#secret', 'stored', 1, 1, 1)")
+        assert.strictEqual((yield* store.read("#secret"))?.holder, "stored")
+        yield* server.query("DELETE FROM coterie_lease WHERE name = '#secret'")
+
+        yield* server.query(message.split("these statements: ")[1])
+        assert.strictEqual(yield* store.takeOver("#secret", claim), 1)
+        const asOther = `GRANT SELECT ON coterie_lease TO ${other}; SET ROLE ${other}`
+        assert.strictEqual(yield* server.query(`${asOther}; SELECT array_agg(name) FROM coterie_lease`), "x")
+      })
+    )
+
     it.effect("is made by several contenders at once, of which one wins, also where serializable is the default", () =>
       Effect.gen(function* () {
         const server = yield* database("together")
