@@ -9,6 +9,7 @@ import { Context, type Duration, type Effect, Schema, type Scope, type Stream } 
 
 import type { LeaderLease, LeadershipLost } from "./leadership/LeaderLease.ts"
 import type { LeadershipExplanation } from "./leadership/LeadershipExplanation.ts"
+import type { ShardCounts } from "./leadership/ShardCounts.ts"
 
 /** What one node believes about leadership at one moment. */
 export interface Leadership {
@@ -119,6 +120,8 @@ export class Election extends Context.Service<
      * kind.
      */
     readonly survivesRestarts?: boolean | undefined
+    /** Where kinds of shards store their numbers. Without it, a wrong number is refused only while other processes run. */
+    readonly shardCounts?: ShardCounts | undefined
     /**
      * After `true`, this node leads only if no other member can, until it passes `false`. A draining node uses this. A
      * leader first hands over, as it would to a smaller id. Without this method, the strategy decides how long a node

@@ -182,7 +182,7 @@ export const runShards = async <
       const afterOthers = handover?.awaitOthers ?? Effect.void
       return leave(hook?.programListens() === true ? Effect.andThen(afterOthers, linger) : afterOthers)
     })
-  }).pipe(Effect.scoped, Effect.provide(Layer.provideMerge(clusterLayer(options, options), layerLogger(logger))))
+  }).pipe(Effect.scoped, Effect.provide(Layer.provideMerge(clusterLayer(options), layerLogger(logger))))
 
   const untilEnd = Effect.gen(function* () {
     const fiber = yield* Effect.forkDetach(joinShards)

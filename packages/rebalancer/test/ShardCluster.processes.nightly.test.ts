@@ -101,7 +101,7 @@ it("the store refuses another number of shards, until previousShards names its o
   await Promise.all([early.end("SIGTERM"), old.end("SIGTERM")])
 
   await expect(start("c", { kinds: { users: { shards: 2 }, rooms: { shards: 8 } } })).rejects.toThrow(
-    /^defect: .*ShardCluster: shards is 8, but the store remembers 4 shards of rooms.*previousShards: 4/
+    /^defect: .*Shards: shards is 8, but the store remembers 4 shards of rooms.*previousShards: 4/
   )
   await (await start("d", changed)).ask("ready")
   await until(() => storedCount() === "8")

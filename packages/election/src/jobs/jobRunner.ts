@@ -5,7 +5,7 @@ import type { Leading } from "../lead/promiseWork.ts"
 import { LeaderLease } from "../leadership/LeaderLease.ts"
 import { untilKnown } from "../leadership/untilKnown.ts"
 import { LeaseStore } from "../stores/LeaseStore.ts"
-import { LeaseElection } from "../strategies/lease/LeaseElection.ts"
+import { bareLeaseElection } from "../strategies/lease/LeaseElection.ts"
 import { type Ending, signed } from "./core/runs.ts"
 import type { Tick } from "./core/ticks.ts"
 import { findRecorded, type NotRun, recordOutcome } from "./recordTick.ts"
@@ -156,7 +156,7 @@ const takePart = Effect.fnUntraced(function* (runner: Runner, call: Call) {
   const ofJob = () => [...runner.calls].filter((other) => other.tick.job === tick.job)
   const pollMillis = Math.min(500, Duration.toMillis(lease.length) / 20)
   const polled = readingAt(Fiber.join(firstRead), runner.nextPoll(pollMillis), lease.wrap(store))
-  const election = LeaseElection.layer({
+  const election = bareLeaseElection({
     self: runner.self,
     name: tick.job,
     ttl: lease.length,

@@ -6,40 +6,52 @@
  * so in a label of its member, and a process without work leaves the lead to such members. It still leads if none of
  * them can.
  */
-import { type Member, Membership, monotonicMillis } from "@coterie/membership"
+import { type Member, type Membership, monotonicMillis, type NodeId } from "@coterie/membership"
 import { keepRunning } from "@coterie/membership/internal/keepRunning"
 import { logSeldom } from "@coterie/membership/internal/logSeldom"
-import { Context, Effect, Layer, Record, Schedule } from "effect"
+import { Context, Effect, Record, Schedule } from "effect"
 
-import { Election } from "../Election.ts"
+import type { Election } from "../Election.ts"
 
-/** True around a `whileLeader` that any leader performs, such as the coordination of shards. That is not work. */
-export const AnyLeaderWillDo = Context.Reference("@coterie/election/leadership/AnyLeaderWillDo", {
-  defaultValue: () => false
-})
+const AnyLeaderWillDo = Context.Reference("@coterie/election/leadership/AnyLeaderWillDo", { defaultValue: () => false })
 
-const label = "coterie/leader-work"
+/**
+ * Marks Coterie's own duties, such as the coordination of shards. They must not attract the lead away from a user's
+ * task.
+ */
+export const onAnyLeader = <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
+  Effect.provideService(effect, AnyLeaderWillDo, true)
 
 const pollInterval = "500 millis"
 
 /** A leader without work waits this long: it may be about to start its own, or to finish its stop. */
 const graceMillis = 2000
 
-/** Each handover interrupts the coordination of shards, so after one that did not help, the pause doubles from this. */
-const firstPauseMillis = 60_000
+/** A handover interrupts the coordination of shards, so a worker that did not take over is tried less and less often. */
+const pauseMillis = (tries: number): number => Math.min(60_000 * 2 ** (tries - 1), 240_000)
 
-const hasLabel = ({ metadata }: Member): boolean => Object.hasOwn(metadata, label)
+/** A member has room for few labels, so only one election at a time uses a membership. */
+const inUse = new WeakSet<Membership["Service"]>()
 
-const make = Effect.gen(function* () {
-  const election = yield* Election
-  const membership = yield* Membership
+/** Members may take part in different elections on a store, so the label then names the lease. */
+const labelOf = (lease: string | undefined): string =>
+  `coterie/leader-work${lease === undefined ? "" : `:${lease.replaceAll(/[^\w./-]/g, "_").slice(-44)}`}`
+
+/** Wraps the election until the scope closes. `lease` is its name, unless it is the only election of these members. */
+export const preferWorkers = Effect.fnUntraced(function* (
+  election: Election["Service"],
+  membership: Membership["Service"],
+  lease?: string
+) {
+  if (inUse.has(membership)) return election
+  inUse.add(membership)
+  const label = labelOf(lease)
+  const hasLabel = ({ metadata }: Member): boolean => Object.hasOwn(metadata, label)
   /** How many effects are inside `whileLeader`, waiting or running. */
   let work = 0
   /** The two reasons to stand aside. Neither clears the other. */
   const aside = { asked: false, forWorkers: false }
-  let graceEndMillis: number | undefined
-  /** The handovers since a member with work last led, and when the next may begin. */
-  let handovers = { count: 0, nextMillis: -Infinity }
+  const handOver = makeHandOver(election)
 
   const standAside = (reason: keyof typeof aside, isAside: boolean) =>
     Effect.suspend(() => {
@@ -49,45 +61,31 @@ const make = Effect.gen(function* () {
     })
 
   /** It also restores the label after the program has replaced its labels. */
-  const announce = Effect.gen(function* () {
-    const isWorker = work > 0 && !aside.asked && (yield* election.quorum).present
-    const own = (yield* membership.members).find(({ id }) => id === membership.self)
-    if (own === undefined || hasLabel(own) === isWorker) return
-    yield* membership.setMetadata(isWorker ? { ...own.metadata, [label]: "true" } : Record.remove(own.metadata, label))
-  }).pipe(Effect.catch(({ detail }) => Effect.logWarning(noRoom, { reason: detail }).pipe(logSeldom(label))))
+  const announce = Effect.fnUntraced(
+    function* (isWorker: boolean) {
+      const own = (yield* membership.members).find(({ id }) => id === membership.self)
+      if (own === undefined || hasLabel(own) === isWorker) return
+      yield* membership.setMetadata(
+        isWorker ? { ...own.metadata, [label]: "true" } : Record.remove(own.metadata, label)
+      )
+    },
+    Effect.catch(({ detail }) => Effect.logWarning(noRoom, { reason: detail }).pipe(logSeldom(label)))
+  )
 
-  const makeWay = Effect.gen(function* () {
-    const workers = (yield* membership.members).filter((member) => member.state === "alive" && hasLabel(member))
-    const { leader } = yield* election.leadership
-    if (workers.some(({ id }) => id === leader)) handovers = { count: 0, nextMillis: -Infinity }
-    const others = work > 0 ? [] : workers.filter(({ id }) => id !== membership.self)
-    const successor = others[handovers.count % others.length]?.id
-    if (successor === undefined || !(yield* election.isLeader)) {
-      graceEndMillis = undefined
-      return yield* standAside("forWorkers", successor !== undefined)
-    }
-    const nowMillis = yield* monotonicMillis
-    graceEndMillis ??= nowMillis + graceMillis
-    if (nowMillis < Math.max(graceEndMillis, handovers.nextMillis)) return
-    yield* (handovers.count === 0 ? Effect.logInfo : Effect.logWarning)(
-      handovers.count === 0 ? handsOver : handsOverAgain,
-      { to: successor }
-    )
-    handovers = { count: handovers.count + 1, nextMillis: nowMillis + firstPauseMillis * 2 ** handovers.count }
-    // Among peers, a resignation alone could pass the lead to another process without work.
-    yield* election.transfer(successor).pipe(
-      Effect.catchTag("TransferRefused", () => election.resign),
-      Effect.ignore
-    )
+  const poll = Effect.gen(function* () {
+    yield* announce(work > 0 && !aside.asked && (yield* election.quorum).present)
+    const others = work > 0 ? [] : (yield* membership.members).filter(({ id }) => id !== membership.self)
+    const workers = others.filter((member) => member.state === "alive" && hasLabel(member)).map(({ id }) => id)
+    // A leader that stood aside would pass the lead on, to whichever member comes next.
+    if (workers.length === 0 || !(yield* election.isLeader)) yield* standAside("forWorkers", workers.length > 0)
+    yield* handOver(workers)
   })
 
-  yield* Effect.andThen(announce, makeWay).pipe(
-    Effect.repeat(Schedule.spaced(pollInterval)),
-    keepRunning("election"),
-    Effect.forkScoped
-  )
+  yield* Effect.addFinalizer(() => Effect.map(announce(false), () => inUse.delete(membership)))
+  // The first poll waits, because the program has not started its work yet.
+  yield* poll.pipe(Effect.schedule(Schedule.spaced(pollInterval)), keepRunning("election"), Effect.forkScoped)
   const count = (change: number) => Effect.sync(() => void (work += change))
-  return Election.of({
+  return {
     ...election,
     standAside: (isAside) => standAside("asked", isAside),
     whileLeader: (effect) =>
@@ -100,11 +98,32 @@ const make = Effect.gen(function* () {
               () => count(-1)
             )
       )
-  })
+  } satisfies Election["Service"]
 })
 
-/** Wraps the election below it. */
-export const preferWorkers: Layer.Layer<Election, never, Election | Membership> = Layer.effect(Election, make)
+/** Makes the function that passes the lead to one of the present workers, when that is due. */
+const makeHandOver = (election: Election["Service"]) => {
+  let graceEndMillis: number | undefined
+  /** The handovers that have not helped. A worker that is new, or was away, has no entry and no pause. */
+  const tried = new Map<NodeId, { readonly tries: number; readonly nextMillis: number }>()
+  return Effect.fnUntraced(function* (workers: ReadonlyArray<NodeId>) {
+    const { leader } = yield* election.leadership
+    for (const id of tried.keys()) if (id === leader || !workers.includes(id)) tried.delete(id)
+    if (workers.length === 0 || !(yield* election.isLeader)) return void (graceEndMillis = undefined)
+    const nowMillis = yield* monotonicMillis
+    graceEndMillis ??= nowMillis + graceMillis
+    const to = workers.find((id) => nowMillis >= (tried.get(id)?.nextMillis ?? -Infinity))
+    if (nowMillis < graceEndMillis || to === undefined) return
+    const tries = (tried.get(to)?.tries ?? 0) + 1
+    yield* tries === 1 ? Effect.logInfo(handsOver, { to }) : Effect.logWarning(handsOverAgain, { to })
+    tried.set(to, { tries, nextMillis: nowMillis + pauseMillis(tries) })
+    // Among voters, a resignation would only pass the lead to another process without work.
+    yield* election.transfer(to).pipe(
+      Effect.catchTag("TransferRefused", ({ reason }) => (reason === "unsupported" ? election.resign : Effect.void)),
+      Effect.ignore
+    )
+  })
+}
 
 const handsOver = "this process has no leader's task, so it hands leadership to a process that has one"
 

@@ -1,9 +1,3 @@
-/**
- * A small document that every node reads locally, and that any node changes through the leader.
- *
- * The leader stores the value and its version in its note, and only then spreads them as a `VersionedDocument`. So a
- * new leader continues from the last confirmed change, even if that change never reached its own copy.
- */
 import { DocumentInvalid, DocumentTooLarge, PeerCall, PeerCalls, VersionedDocument } from "@coterie/membership"
 import { keepRunning } from "@coterie/membership/internal/keepRunning"
 import { OptionInvalid } from "@coterie/membership/internal/options"
@@ -11,6 +5,13 @@ import { Effect, Equal, Predicate, Schema, SchemaParser, SchemaTransformation, S
 
 import { Election } from "../Election.ts"
 import { askLeader, NoLeader } from "../leadership/askLeader.ts"
+/**
+ * A small document that every node reads locally, and that any node changes through the leader.
+ *
+ * The leader stores the value and its version in its note, and only then spreads them as a `VersionedDocument`. So a
+ * new leader continues from the last confirmed change, even if that change never reached its own copy.
+ */
+import { onAnyLeader } from "../leadership/preferWorkers.ts"
 import { keepUnknownFields } from "./keepUnknownFields.ts"
 import { LeaderNote, type OpenNote } from "./LeaderNote.ts"
 import { lostField } from "./lostField.ts"
@@ -80,7 +81,9 @@ const holdNote = Effect.fnUntraced(function* (onText: (text: string) => Effect.E
     held = note
     yield* Stream.runForEach(note.texts, onText)
   })
-  yield* election.whileLeader(lead).pipe(Effect.ignore, Effect.forever, keepRunning("document"), Effect.forkScoped)
+  yield* election
+    .whileLeader(lead)
+    .pipe(onAnyLeader, Effect.ignore, Effect.forever, keepRunning("document"), Effect.forkScoped)
 
   const noLeader = (detail: string) => Effect.fail(new NoLeader({ detail: `${election.self} ${detail}` }))
   return Effect.fnUntraced(function* (next: (text: string) => Effect.Effect<string, DocumentInvalid>) {

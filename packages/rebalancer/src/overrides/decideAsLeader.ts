@@ -1,8 +1,9 @@
+import { type Election, LeaderNote, type OpenNote } from "@coterie/election"
 /**
  * The leader's side of operators' overrides: only the leader reads and changes the note that stores them, and ends a
  * pause that has expired.
  */
-import { type Election, LeaderNote, type OpenNote } from "@coterie/election"
+import { onAnyLeader } from "@coterie/election/internal/preferWorkers"
 import { monotonicMillis } from "@coterie/membership"
 import { keepRunning } from "@coterie/membership/internal/keepRunning"
 import { Clock, Effect, Fiber, Schema, Stream } from "effect"
@@ -80,7 +81,7 @@ export const decideAsLeader = Effect.fnUntraced(function* (
     const ending = endPauses(opened, (text) => apply(text, { _tag: "resume" }))
     yield* Effect.all([Stream.runForEach(opened.texts, publish), ending], { concurrency: 2 })
   })
-  yield* forkForever(election.whileLeader(lead))
+  yield* forkForever(onAnyLeader(election.whileLeader(lead)))
 
   const inTime = makeDeadline()
   const change = Effect.fnUntraced(

@@ -8,11 +8,13 @@
  *
  * The wall clock is only a floor for epochs, so that they rise also after a restore.
  */
+import { Membership } from "@coterie/membership"
 import { checkOptions } from "@coterie/membership/internal/options"
-import { Clock, Duration, Effect, Layer, Random, Scope } from "effect"
+import { Clock, Duration, Effect, Layer, Option, Random, Scope } from "effect"
 
 import { Election, type Leadership } from "../../Election.ts"
 import { makeLeadershipNews } from "../../leadership/leadershipNews.ts"
+import { preferWorkers } from "../../leadership/preferWorkers.ts"
 import { mustLead, refuseTransfer, stepDownAtClose, uninterrupted } from "../../leadership/resign.ts"
 import { makeLeaderWork } from "../../leadership/whileLeader.ts"
 import { LeaseStore, type TakeOver } from "../../stores/LeaseStore.ts"
@@ -30,6 +32,8 @@ import { leaseElectionLoop } from "./leaseElectionMetrics.ts"
 import { makeLeaseElectionNode } from "./leaseElectionNode.ts"
 import { failOverOf, LeaseElectionOptions, type LeaseElectionOptionsInput, timingOf } from "./LeaseElectionOptions.ts"
 import { describeWait } from "./reportWait.ts"
+import { storedCounts } from "./storedCounts.ts"
+import { withStandAside } from "./withStandAside.ts"
 
 /** Elects the holder of a lease in a `LeaseStore`. The term is a fencing token. */
 export const LeaseElection = {
@@ -39,13 +43,27 @@ export const LeaseElection = {
    * defect (`OptionInvalid`).
    */
   layer: (options: LeaseElectionOptionsInput): Layer.Layer<Election, never, LeaseStore> =>
-    Layer.effect(Election, Effect.flatMap(checkOptions("LeaseElection", LeaseElectionOptions, options), make))
+    Layer.effect(Election, Effect.flatMap(check(options), takePart))
 }
+
+/** The election without `preferWorkers`, for a lease that only workers contend for, such as a job's. */
+export const bareLeaseElection = (options: LeaseElectionOptionsInput): Layer.Layer<Election, never, LeaseStore> =>
+  Layer.effect(Election, Effect.flatMap(check(options), make))
+
+const check = (options: LeaseElectionOptionsInput) => checkOptions("LeaseElection", LeaseElectionOptions, options)
+
+/** A lease tells nothing about the other contenders, so only a node that is also a member can prefer workers. */
+const takePart = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.Type) {
+  const election = yield* make(options)
+  const membership = Option.getOrUndefined(yield* Effect.serviceOption(Membership))
+  return membership?.self === options.self ? yield* preferWorkers(election, membership, options.name) : election
+})
 
 const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.Type) {
   const { self, termsAbove = 0 } = options
   const timing = timingOf(options)
-  const store = withEpochsAbove(yield* LeaseStore, termsAbove)
+  const given = yield* LeaseStore
+  const { standAside, store } = withStandAside(withEpochsAbove(given, termsAbove), options.ttl)
   const holder = holderName(self, yield* randomRun)
   // This scope outlives the handover at shutdown, during which the node must keep renewing its lease.
   const scope = yield* Scope.fork(yield* Effect.scope)
@@ -107,6 +125,8 @@ const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.T
     termsFence: true,
     failOver: failOverOf(timing),
     survivesRestarts: store.survivesRestarts ?? false,
+    shardCounts: storedCounts(given, { ...options, holder, whileLeader: work.whileLeader }),
+    standAside,
     changes,
     confirmedChanges: confirmed.changes,
     whileLeader: work.whileLeader,

@@ -5,7 +5,7 @@ import { checkOptions } from "@coterie/membership/internal/options"
 import { Effect, Layer, Schema } from "effect"
 
 import { PromiseStore } from "./PromiseStore.ts"
-import { changeStateFile, readStateFile } from "./stateFile.ts"
+import { changeStateFile, countsInFile, readStateFile } from "./stateFile.ts"
 
 /** Keeps the epoch that this node has promised in a file of its own. */
 export const FilePromiseStore = {
@@ -25,6 +25,7 @@ const Options = Schema.Struct({ path: Schema.NonEmptyString })
 const make = (path: string) =>
   PromiseStore.of({
     survivesRestarts: true,
+    shardCounts: countsInFile(path),
     load: Effect.map(readStateFile(path), ({ promised }) => promised),
     loadVoted: Effect.map(readStateFile(path), ({ voted }) => voted),
     save: (promised, voted) =>

@@ -20,6 +20,7 @@ import { ChangingVoters, type ListedVoters } from "../../leadership/ChangingVote
 import { keepPolling } from "../../leadership/keepPolling.ts"
 import type { EarlierGrants } from "../../leadership/LeaderLease.ts"
 import { makeLeadershipNews } from "../../leadership/leadershipNews.ts"
+import { preferWorkers } from "../../leadership/preferWorkers.ts"
 import { stepDownAtClose, mustLead, uninterrupted } from "../../leadership/resign.ts"
 import { makeLeaderWork } from "../../leadership/whileLeader.ts"
 import { voteOrFollow } from "../followed/voteOrFollow.ts"
@@ -113,6 +114,13 @@ const followVoters = Effect.fnUntraced(function* (node: Node) {
 })
 
 const takePart = Effect.fnUntraced(function* (options: typeof LeasedQuorumOptions.Type) {
+  const { shardCounts } = yield* PromiseStore
+  const election = { ...(yield* takeRole(options)), shardCounts }
+  const membership = (yield* LeaseTransport).heartbeats?.peers?.membership
+  return membership === undefined ? election : yield* preferWorkers(election, membership)
+})
+
+const takeRole = Effect.fnUntraced(function* (options: typeof LeasedQuorumOptions.Type) {
   const transport = yield* LeaseTransport
   yield* outlastsRound(options, transport)
   // With `ChangingVoters`, the configured list does not tell who votes, so the caller chooses each node's role.

@@ -6,6 +6,7 @@
  */
 import { Context, Effect, Layer, Ref, Schema } from "effect"
 
+import type { ShardCounts } from "../../leadership/ShardCounts.ts"
 import type { VotedUnder } from "./core/votedUnder.ts"
 
 /** The promise could not be read or written; without it the node must not vote. */
@@ -37,6 +38,8 @@ export class PromiseStore extends Context.Service<
     readonly loadVoted?: Effect.Effect<VotedUnder | undefined, PromiseStoreFailed>
     /** Whether the promise is still there after a restart. Default false. */
     readonly survivesRestarts?: boolean
+    /** Where this node's kinds of shards store their numbers. Without it, they are forgotten when all nodes stop. */
+    readonly shardCounts?: ShardCounts
   }
 >()("@coterie/election/PromiseStore") {
   /** For tests and demos only. The promise is lost when the process ends. */

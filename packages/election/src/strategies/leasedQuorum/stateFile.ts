@@ -6,8 +6,9 @@ import { readFile } from "node:fs/promises"
 import { dirname, resolve } from "node:path"
 
 import { replaceFile, syncFolder } from "@coterie/membership/internal/replaceFile"
-import { Effect, Schema, Semaphore } from "effect"
+import { Effect, Record, Option, Schedule, Schema, Semaphore } from "effect"
 
+import type { ShardCounts } from "../../leadership/ShardCounts.ts"
 import { PromisedEpoch, PromiseStoreFailed, StoredSettings } from "./PromiseStore.ts"
 
 const Content = Schema.Struct({
@@ -63,3 +64,17 @@ export const changeStateFile = (
     Effect.uninterruptible
   )
 }
+
+/** The numbers of shards in this file. */
+export const countsInFile = (path: string): ShardCounts => ({
+  read: (kind) =>
+    Effect.map(readStateFile(path), ({ shards: all = {} }) =>
+      Option.getOrUndefined(Option.map(Record.get(all, kind), (shards) => ({ shards, place: "the state file" })))
+    ),
+  // The election reports a file that cannot be written.
+  keep: (kind, shards) =>
+    changeStateFile(path, (saved) => ({ shards: { ...saved.shards, [kind]: shards } })).pipe(
+      Effect.retry(Schedule.spaced("1 second")),
+      Effect.ignore
+    )
+})

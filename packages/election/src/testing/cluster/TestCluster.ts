@@ -94,7 +94,12 @@ const startDelayMillisMax = 300
 /** Stands in for a node's disk. */
 const makeVotes = (): PromiseStore["Service"] => {
   let saved = 0
+  const counts = new Map<string, { readonly shards: number; readonly place: string }>()
   return {
+    shardCounts: {
+      read: (kind) => Effect.sync(() => counts.get(kind)),
+      keep: (kind, shards) => Effect.sync(() => void counts.set(kind, { shards, place: "the node's disk" }))
+    },
     load: Effect.sync(() => saved),
     save: (promised) => Effect.sync(() => void (saved = Math.max(saved, promised))),
     survivesRestarts: true

@@ -3,7 +3,6 @@ import { type Heartbeats, Membership, type NodeId, type PeerCalls } from "@coter
 import { Context, Effect, Exit, type Fiber, Layer, Metric, Random, Scope } from "effect"
 
 import type { Election } from "../../Election.ts"
-import { preferWorkers } from "../../leadership/preferWorkers.ts"
 import { HeartbeatLeaseTransport } from "../../strategies/leasedQuorum/HeartbeatLeaseTransport.ts"
 import { LeasedQuorumElection } from "../../strategies/leasedQuorum/LeasedQuorumElection.ts"
 import { PromiseStore } from "../../strategies/leasedQuorum/PromiseStore.ts"
@@ -58,8 +57,7 @@ export const startTestProcess = Effect.fnUntraced(function* <A, E, R>(options: T
   let ended: ReturnType<TestProcess<A, E>["ended"]>
 
   const membership = yield* Scope.provide(network.attach(self), addressScope)
-  const election = preferWorkers.pipe(
-    Layer.provide(LeasedQuorumElection.layer()),
+  const election = LeasedQuorumElection.layer().pipe(
     Layer.provide([HeartbeatLeaseTransport.layer, Layer.succeed(PromiseStore, votes)]),
     Layer.provide(leaveAtClose),
     Layer.provideMerge(membership),

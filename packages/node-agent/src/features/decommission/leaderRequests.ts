@@ -1,5 +1,6 @@
-/** How an operator's request gets from any agent to the one that leads, and how that one answers it. */
 import { askLeader, type Election } from "@coterie/election"
+/** How an operator's request gets from any agent to the one that leads, and how that one answers it. */
+import { onAnyLeader } from "@coterie/election/internal/preferWorkers"
 import { NodeId, PeerCall, PeerCalls } from "@coterie/membership"
 import { Effect, Schedule, Schema, type Scope } from "effect"
 
@@ -53,7 +54,7 @@ export const makeLeaderRequests = Effect.fnUntraced(function* (
   >()
   const started = yield* Effect.cached(
     Effect.tap(Effect.orDie(makeCoordinator(store, election, isEnabled, votes)), ({ loop }) =>
-      agentElection.whileLeading(Effect.provideContext(loop, services))
+      onAnyLeader(agentElection.whileLeading(Effect.provideContext(loop, services)))
     ).pipe(Effect.provideContext(services), Effect.uninterruptible)
   )
   const here: AskLeader = (request) =>

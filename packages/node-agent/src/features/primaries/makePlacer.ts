@@ -2,6 +2,7 @@
  * The placement loop of the agents' leader. With `primaries.mode: act`, it starts the wanted failovers, one after each
  * cooldown.
  */
+import { onAnyLeader } from "@coterie/election/internal/preferWorkers"
 import { applyRules } from "@coterie/election/rules"
 import { monotonicMillis } from "@coterie/membership"
 import { Duration, Effect, Metric, Schedule } from "effect"
@@ -69,12 +70,16 @@ export const makePlacer = Effect.fnUntraced(function* (parts: Parts) {
     if (wanted.length === 0 || settings().mode !== "act") failures = { ...failures, last: undefined }
     if ((yield* firstDue(wanted)) !== undefined) yield* Effect.ignore(failovers.inTurn(step))
   })
-  yield* (yield* AgentElection).whileLeading(
-    Effect.gen(function* () {
-      leadsSinceMillis = yield* monotonicMillis
-      yield* Effect.repeat(tick, Schedule.spaced("2 seconds"))
-    }).pipe(
-      Effect.ensuring(Effect.map(Metric.remove(wantedGauge), () => void (failures = { ...failures, last: undefined })))
+  yield* onAnyLeader(
+    (yield* AgentElection).whileLeading(
+      Effect.gen(function* () {
+        leadsSinceMillis = yield* monotonicMillis
+        yield* Effect.repeat(tick, Schedule.spaced("2 seconds"))
+      }).pipe(
+        Effect.ensuring(
+          Effect.map(Metric.remove(wantedGauge), () => void (failures = { ...failures, last: undefined }))
+        )
+      )
     )
   )
 

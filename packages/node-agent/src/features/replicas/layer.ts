@@ -5,6 +5,7 @@
 import { join } from "node:path"
 
 import type { Finding } from "@coterie/election"
+import { onAnyLeader } from "@coterie/election/internal/preferWorkers"
 import { applyRules } from "@coterie/election/rules"
 import { Membership, monotonicMillis } from "@coterie/membership"
 import { ReplicaHost } from "@coterie/rebalancer"
@@ -110,7 +111,9 @@ export const replicasLayer = (config: ReplicasConfig) =>
       })
       const services = yield* Effect.context<Effect.Services<typeof task>>()
       const forget = Effect.sync(() => void (state = undefined))
-      yield* (yield* AgentElection).whileLeading(Effect.ensuring(Effect.provideContext(task, services), forget))
+      yield* onAnyLeader(
+        (yield* AgentElection).whileLeading(Effect.ensuring(Effect.provideContext(task, services), forget))
+      )
       return serviceOf(coordinator, endpoints)
     })
   )

@@ -1,9 +1,10 @@
+import { askLeader } from "@coterie/election"
 /**
  * Whose turn it is to restart nodes, and how far the restart is. The agent that leads keeps that beside the operators'
  * overrides. It also drains and undrains for the restart, so that a command line that is killed leaves nothing
  * drained.
  */
-import { askLeader } from "@coterie/election"
+import { onAnyLeader } from "@coterie/election/internal/preferWorkers"
 import { monotonicMillis, PeerCall, PeerCalls } from "@coterie/membership"
 import type { Overrides } from "@coterie/rebalancer"
 import { Effect, Latch, Option, Result, Schedule, Schema, Semaphore } from "effect"
@@ -49,7 +50,7 @@ export const openTurns = Effect.gen(function* () {
   const { loop, here } = yield* makeKeeper(makeStore(decisions, intents))
   const calls = yield* PeerCalls
   yield* turnCall.serve(calls, here)
-  yield* (yield* AgentElection).whileLeading(loop)
+  yield* onAnyLeader((yield* AgentElection).whileLeading(loop))
   const isTransient = Schema.is(LeaderUnavailable)
   const ask = askLeader(turnCall, { election, calls, here, patience: "2 seconds", isTransient })
   return (request: TurnRequest): Answer =>

@@ -8,6 +8,7 @@ import { hasVote, noVoteNotice } from "../../config/voters.ts"
 import { PeerNetwork } from "../../peers/PeerNetwork.ts"
 import { withholdLeadership } from "../drain.ts"
 import { EventLog } from "../events/EventLog.ts"
+import { agentCounts } from "./agentCounts.ts"
 import { AgentElection, type ElectionStrategy } from "./AgentElection.ts"
 import { timeLeaderless } from "./missingLeader.ts"
 import { trackNotes } from "./namedNotes.ts"
@@ -47,7 +48,9 @@ const startElection = Effect.fnUntraced(function* (config: RuntimeConfig, strate
   const notice = noVoteNotice(config)
   if (notice !== undefined) yield* Effect.logWarning(notice, { event: "election.no_vote" })
   const built = yield* Layer.build(strategy.layer(config))
-  const election = Context.get(built, Election)
+  const given = Context.get(built, Election)
+  // Not a copy, because an election whose voters change has getters.
+  const election = Object.assign(given, { shardCounts: agentCounts(config, given) })
   const { agents, calls } = yield* PeerNetwork
   yield* Effect.forkScoped(withholdLeadership(election, { agents, membership: yield* Membership }))
   const votes = () => (config.election.strategy === "voters" ? agents.current().votes : hasVote(config))

@@ -10,7 +10,7 @@
  */
 import { type EarlierGrants, Election, LeaderLease, LeadershipLost } from "@coterie/election"
 import { leaseClock } from "@coterie/election/internal/driveCore"
-import { AnyLeaderWillDo } from "@coterie/election/internal/preferWorkers"
+import { onAnyLeader } from "@coterie/election/internal/preferWorkers"
 import { closingTimeout } from "@coterie/membership/internal/closingTimeout"
 import { keepRunning } from "@coterie/membership/internal/keepRunning"
 import { Duration, Effect, Schema, type Scope } from "effect"
@@ -82,11 +82,7 @@ export const takeTerms = Effect.fnUntraced(function* (
   })
   return yield* election
     .whileLeader(lead)
-    .pipe(
-      Effect.provideService(AnyLeaderWillDo, true),
-      Effect.retry({ while: isLost }),
-      keepRunning("shards", undefined, "1 second")
-    )
+    .pipe(onAnyLeader, Effect.retry({ while: isLost }), keepRunning("shards", undefined, "1 second"))
 })
 
 const unknownGrants: EarlierGrants = { smallTerm: undefined, lasting: Duration.zero, isComplete: false }

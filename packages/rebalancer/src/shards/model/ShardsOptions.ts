@@ -35,7 +35,7 @@ const Load = Schema.declare(
 /** Options of shards: how this process takes part, and the timing. */
 export const ShardsOptions = Schema.Struct({
   ...shardSetOptions,
-  /** With `runShards` or `ShardCluster`: the old number of shards, when you change `shards`. Stop all processes first. */
+  /** The old number of shards, when you change `shards`. Stop all processes first. */
   previousShards: Schema.optionalKey(shardSetOptions.shards),
   /** How much this process can carry compared with the others, above 0 and up to 1000. Default 1. */
   capacity: withDefault(Schema.Finite.check(Schema.isGreaterThan(0), Schema.isLessThanOrEqualTo(1000)), 1),

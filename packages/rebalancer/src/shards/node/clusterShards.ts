@@ -33,7 +33,7 @@ export const makeClusterShards = Effect.fnUntraced(function* <State, R, R2>(inpu
   const supervisor = Option.getOrUndefined(yield* Effect.serviceOption(KindSupervisor))
   const given = { ...Struct.omit(input, ["run", "state"]), interval: input.interval ?? supervisor?.interval }
   const options = yield* checkOptions("Shards", ShardsOptions, given, ["run", "state"])
-  const supervised = yield* supervisor?.admit(options) ?? Effect.undefined
+  const supervised = yield* supervisor?.admit ?? Effect.undefined
   const { handOver, name, shards: count } = options
   // Outlives the handover at the end, which needs leases to be renewed and calls to go on.
   const inScope = Scope.provide(yield* Scope.fork(yield* Effect.scope))
@@ -90,8 +90,7 @@ export const makeClusterShards = Effect.fnUntraced(function* <State, R, R2>(inpu
       )
   }
   const isWithdrawing = () => host.state.draining || Deferred.isDoneUnsafe(leaving)
-  const accepted = host.until(() => host.state.owners.known.version > 0)
-  if (supervised !== undefined) yield* inScope(supervised.joined({ shards, accepted, isWithdrawing }))
+  if (supervised !== undefined) yield* inScope(supervised.joined({ shards, isWithdrawing }))
   return { shards, caller, reader, handlers: work.handlers, leave }
 })
 

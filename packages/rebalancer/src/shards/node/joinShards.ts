@@ -14,6 +14,7 @@ import { hostShards } from "../host/hostShards.ts"
 import type { ShardsOptions } from "../model/ShardsOptions.ts"
 import { announceCopies } from "../standbys/announceCopies.ts"
 import { hostWork, type ShardCode } from "../standbys/hostWork.ts"
+import { guardCount } from "./guardCount.ts"
 import { nodeShards } from "./nodeShards.ts"
 import { reportShards } from "./reportShards.ts"
 import { timingOf } from "./timingOf.ts"
@@ -26,6 +27,7 @@ export const joinShards = Effect.fnUntraced(function* <State, R, R2>(
   const { capacity, expect, handOver, interval, name, shards, zone } = options
   const election = yield* Election
   const timing = yield* timingOf(options)
+  const count = yield* guardCount(options)
   const node = yield* nodeShards(timing)
   if (node.timing.leaseMillis !== timing.leaseMillis)
     yield* Effect.logWarning(
@@ -48,10 +50,12 @@ export const joinShards = Effect.fnUntraced(function* <State, R, R2>(
     },
     {
       work,
-      renew: node.renew,
+      renew: (to, renewal) => Effect.suspend(() => (count.isConfirmed() ? node.renew(to, renewal) : Effect.undefined)),
       onAnswer: copies && (({ roles }) => copies.apply({ _tag: "Assigned", roles }))
     }
   )
+  const accepted = host.until(() => host.state.owners.known.version > 0)
+  yield* Effect.forkScoped(Effect.andThen(accepted, count.keep))
   if (copies !== undefined) yield* announceCopies(copies, host, options.standbys)
   yield* reportShards(options, host, hosted)
   const firstReady = yield* Effect.forkScoped(host.until(() => host.state.isReady === true))

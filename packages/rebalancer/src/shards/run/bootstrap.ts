@@ -12,7 +12,6 @@ import { Time, wrongOption } from "@coterie/membership/internal/options"
 import { Duration, Effect, Layer, Schema } from "effect"
 
 import { ShardsOptions } from "../model/ShardsOptions.ts"
-import type { ShardCount } from "../node/KindSupervisor.ts"
 import type { bootstrapAmongPeers } from "./bootstrapAmongPeers.ts"
 import type { bootstrapAtStore } from "./bootstrapAtStore.ts"
 
@@ -166,15 +165,12 @@ export type BootstrapFailure = Layer.Error<ReturnType<typeof bootstrapAmongPeers
 /** How often a process renews its shards' leases. */
 export const intervalOf = (options: ClusterPlace): Duration.Duration => Duration.divideUnsafe(leaseOf(options), 4)
 
-/** Meets the other processes. With `count`, the store guards the number of shards. */
-export const bootstrap = (
-  options: ClusterPlace,
-  count?: ShardCount
-): Layer.Layer<Election | Membership | PeerCalls, BootstrapFailure> => Layer.unwrap(choose(options, count))
+/** Meets the other processes. */
+export const bootstrap = (options: ClusterPlace): Layer.Layer<Election | Membership | PeerCalls, BootstrapFailure> =>
+  Layer.unwrap(choose(options))
 
 const choose = (
-  options: ClusterPlace,
-  count: ShardCount | undefined
+  options: ClusterPlace
 ): Effect.Effect<Layer.Layer<Election | Membership | PeerCalls, BootstrapFailure>> => {
   const { advertise, host = "127.0.0.1", name, peers, plaintext, port = 0, secret, stateFile } = options
   const { self = `${hostname()}-${process.pid}`, store = "" } = options
@@ -197,7 +193,6 @@ const choose = (
         advertise: advertise === undefined ? undefined : withPort(advertise),
         lease,
         storeOutage: options.storeOutage,
-        count,
         plaintext,
         secret
       })

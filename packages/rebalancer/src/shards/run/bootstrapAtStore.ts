@@ -4,17 +4,14 @@
  */
 import { Election, LeaseElection, LeaseStore } from "@coterie/election"
 import { openStore, type Store } from "@coterie/election/internal/openStore"
-import { type NodeId, SwimMembership, SwimTransport } from "@coterie/membership"
-import { logSeldom } from "@coterie/membership/internal/logSeldom"
+import { preferWorkers } from "@coterie/election/internal/preferWorkers"
+import { Membership, type NodeId, SwimMembership, SwimTransport } from "@coterie/membership"
 import { splitSwimTransport, UdpTransport } from "@coterie/membership/transport/udp"
 import { Context, type Duration, Effect, Layer } from "effect"
 
-import type { ShardCount } from "../node/KindSupervisor.ts"
 import { firstAnswerTimeout, followHolder } from "./followHolder.ts"
 import { leavingBeside } from "./leavingBeside.ts"
 import { sharedByProcess } from "./sharedByProcess.ts"
-import { withStandAside } from "./standAside.ts"
-import { checkNote } from "./storedCount.ts"
 import { givenSecret, makeStoreSecret } from "./storeSecret.ts"
 import { waitForName } from "./waitForName.ts"
 
@@ -30,8 +27,6 @@ export interface StoreBootstrap {
   readonly advertise: string | undefined
   readonly lease: Duration.Duration
   readonly storeOutage: Duration.Duration | undefined
-  /** Undefined if the kinds of shards are not known yet. */
-  readonly count: ShardCount | undefined
   readonly plaintext: boolean | undefined
   /** Used instead of a secret in the store. */
   readonly secret: string | undefined
@@ -41,52 +36,36 @@ export interface StoreBootstrap {
 export const bootstrapAtStore = (options: StoreBootstrap) =>
   Layer.unwrap(
     Effect.gen(function* () {
-      const { count, lease, name, plaintext, self, storeOutage } = options
+      const { lease, name, plaintext, self, storeOutage } = options
       const transport = yield* openPort(options)
-      const { standAside, store } = withStandAside(yield* LeaseStore, lease)
-      const checkCount = count === undefined ? Effect.void : checkNote(store, count)
+      const store = yield* LeaseStore
       const secret =
         options.secret === undefined ? yield* makeStoreSecret(name, plaintext === true) : givenSecret(options.secret)
-      // A store that is down does not hold up the start. The number is checked again before this process coordinates.
-      yield* checkCount.pipe(
-        // Before membership answers: the others may still be calling an earlier process at this address.
-        Effect.andThen(secret.refresh),
-        Effect.catchTag("LeaseStoreError", () => Effect.void),
-        Effect.timeoutOption(firstAnswerTimeout)
+      // Before membership answers: the others may still be calling an earlier process at this address. A store that is down does not hold up the start.
+      yield* Effect.timeoutOption(Effect.ignore(secret.refresh), firstAnswerTimeout)
+      const guarded = Effect.map(waitForName(lease), ({ mayTake }) =>
+        LeaseStore.of({
+          ...store,
+          takeOver: Effect.fnUntraced(function* (record, claim) {
+            if (record !== name) return yield* store.takeOver(record, claim)
+            if (!(yield* mayTake(claim.from?.epoch ?? 0))) return undefined
+            // Without the secret, no other process could follow this coordinator.
+            yield* secret.known
+            return yield* store.takeOver(name, claim)
+          })
+        })
       )
-      // Without the secret, no other process could follow this coordinator.
-      const takeOver: typeof store.takeOver = (name, claim) =>
-        secret.known.pipe(
-          Effect.andThen(checkCount),
-          Effect.andThen(store.takeOver(name, claim)),
-          Effect.catchTag("OptionInvalid", ({ message }) =>
-            Effect.as(Effect.logError(message).pipe(logSeldom(`other number of shards: ${name}`)), undefined)
-          )
-        )
       const holding = LeaseElection.layer({
         self: `${self}@${transport.address}`,
         name,
         ttl: lease,
         ...(storeOutage && { storeOutage })
-      }).pipe(
-        Layer.provide(
-          Layer.effect(
-            LeaseStore,
-            Effect.map(waitForName(lease), ({ mayTake }) => ({
-              ...store,
-              takeOver: (name, claim) =>
-                Effect.flatMap(mayTake(claim.from?.epoch ?? 0), (may) =>
-                  may ? takeOver(name, claim) : Effect.undefined
-                )
-            }))
-          )
-        )
-      )
-      const following = followHolder({ lease, name, secret, self })
-      return Layer.effect(
-        Election,
-        Effect.map(following, (election) => ({ ...election, standAside }))
-      ).pipe(
+      }).pipe(Layer.provide(Layer.effect(LeaseStore, guarded)))
+      // Holders are not named as members, so `LeaseElection` cannot prefer workers by itself.
+      const following = Effect.gen(function* () {
+        return yield* preferWorkers(yield* followHolder({ lease, name, secret, self }), yield* Membership)
+      })
+      return Layer.effect(Election, following).pipe(
         Layer.provide(leavingBeside(holding, lease)),
         Layer.provideMerge(SwimMembership.layer({ cluster: name, self, currentKey: secret.currentKey })),
         Layer.provide(Layer.succeed(SwimTransport, transport))

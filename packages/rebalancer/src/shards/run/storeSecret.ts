@@ -3,12 +3,12 @@
  * it back when the store has lost it.
  *
  * Two records hold it: `#secret` for the whole store, so that kinds of shards can share connections, and `NAME#sealing`
- * for each kind. They have the form of leases, because any process may write a lease by compare-and-set, but only the
- * leader may write a note.
+ * for each kind.
  */
 import { randomBytes } from "node:crypto"
 
 import { LeaseStore, type LeaseStoreError } from "@coterie/election"
+import { agree } from "@coterie/election/internal/agree"
 import { secretKey } from "@coterie/election/internal/secretKey"
 import { Effect, Latch, Semaphore } from "effect"
 
@@ -57,21 +57,6 @@ export const makeStoreSecret = Effect.fnUntraced(function* (name: string, plaint
     refresh: turn.withPermit(refresh),
     known: known.await
   } satisfies StoreSecret
-})
-
-/** Makes the record say what `decide` makes of it, and returns that. */
-export const agree = Effect.fnUntraced(function* <Text extends string>(
-  store: LeaseStore["Service"],
-  record: string,
-  decide: (stored: string | undefined) => Text
-) {
-  for (;;) {
-    const from = yield* store.read(record)
-    const holder = decide(from?.holder)
-    if (holder === from?.holder) return holder
-    const epochMin = (from?.epoch ?? 0) + 1
-    if ((yield* store.takeOver(record, { from, holder, epochMin, ttlMillis: 1 })) !== undefined) return holder
-  }
 })
 
 const noEffect = "plaintext has no effect, because these shards already require authentication"

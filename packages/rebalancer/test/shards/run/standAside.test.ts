@@ -3,15 +3,13 @@ import { assert, describe, it } from "@effect/vitest"
 import { Context, Duration, Effect, Layer } from "effect"
 import { TestClock } from "effect/testing"
 
-import { standAside, withStandAside } from "../../../src/shards/run/standAside.ts"
+import { standAside } from "../../../src/shards/run/standAside.ts"
 import { finish } from "../../support/shardProcesses.ts"
 
 const ttl = Duration.seconds(4)
 
 const start = Effect.fnUntraced(function* (self: string, poll = 200) {
-  const wrapped = withStandAside(yield* LeaseStore, ttl)
-  const layer = Layer.provide(LeaseElection.layer({ self, ttl, poll }), Layer.succeed(LeaseStore, wrapped.store))
-  const election = { ...Context.get(yield* Layer.build(layer), Election), standAside: wrapped.standAside }
+  const election = Context.get(yield* Layer.build(LeaseElection.layer({ self, ttl, poll })), Election)
   yield* TestClock.adjust("1 second")
   return { ...election, beginToStop: Effect.provideService(standAside, Election, election) }
 })

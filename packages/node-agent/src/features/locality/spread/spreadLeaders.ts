@@ -1,8 +1,9 @@
+import { askLeader, campaign, Election } from "@coterie/election"
 /**
  * Spreads the leaders of many groups over the nodes. The elected agent plans where they should sit, and every agent
  * asks it for the plan; the agents beside the leaders hand over as locality allows.
  */
-import { askLeader, campaign, Election } from "@coterie/election"
+import { onAnyLeader } from "@coterie/election/internal/preferWorkers"
 import type { LeaderLocality } from "@coterie/locality"
 import { PeerCall, type PeerCalls } from "@coterie/membership"
 import { type Overrides, makeLeaderPlanner } from "@coterie/rebalancer"
@@ -84,7 +85,7 @@ const followPlans = Effect.fnUntraced(function* (
     makePlans(surroundings, Duration.toMillis(maxDetour), (plan) => void (current = plan)),
     Effect.sync(() => void (current = null))
   )
-  yield* Effect.forkScoped(Effect.provideService(campaign(loop), Election, election))
+  yield* Effect.forkScoped(Effect.provideService(onAnyLeader(campaign(loop)), Election, election))
 
   let hasPlan = false
   /**

@@ -1,5 +1,6 @@
-/** Builds `ShardBalance`: the loop of the agents' leader, plans for operators, and the runs that they start. */
 import { Finding } from "@coterie/election"
+/** Builds `ShardBalance`: the loop of the agents' leader, plans for operators, and the runs that they start. */
+import { onAnyLeader } from "@coterie/election/internal/preferWorkers"
 import { applyRules } from "@coterie/election/rules"
 import { Membership, monotonicMillis, PeerCall } from "@coterie/membership"
 import {
@@ -68,16 +69,18 @@ export const makeShardBalance = Effect.fnUntraced(function* (first: RebalancerCo
       ),
       act: (_, reloaded) => moveShards(parts, dispatcher, reloaded)
     }).pipe(Effect.provideContext(services))
-  yield* (yield* AgentElection).whileLeading(
-    withDispatcher(yield* FencedDispatcher, (dispatcher) =>
-      Effect.acquireUseRelease(
-        Effect.sync(() => (ofTerm = dispatcher)),
-        lead,
-        () =>
-          Effect.andThen(
-            Effect.sync(() => (ofTerm = undefined)),
-            byHand.runs.interrupt
-          )
+  yield* onAnyLeader(
+    (yield* AgentElection).whileLeading(
+      withDispatcher(yield* FencedDispatcher, (dispatcher) =>
+        Effect.acquireUseRelease(
+          Effect.sync(() => (ofTerm = dispatcher)),
+          lead,
+          () =>
+            Effect.andThen(
+              Effect.sync(() => (ofTerm = undefined)),
+              byHand.runs.interrupt
+            )
+        )
       )
     )
   )

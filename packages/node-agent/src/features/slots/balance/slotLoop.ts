@@ -1,4 +1,5 @@
 /** What the agents' leader does about the slots by itself. */
+import { onAnyLeader } from "@coterie/election/internal/preferWorkers"
 import {
   ElectionGate,
   MigrationDispatcher,
@@ -52,10 +53,12 @@ export const startSlotLoop = Effect.fnUntraced(function* (parts: LoopParts) {
     })
     yield* Effect.raceFirst(sweeps, Effect.andThen(reloaded, moving.take(1)))
   })
-  yield* agents.whileLeading(
-    Effect.raceFirst(balanceLoop(settings, { advise, retryAfter: afterFailure, act }), problems.watch).pipe(
-      Effect.onExit((exit) =>
-        Effect.sync(() => problems.notePlanning(Exit.isFailure(exit) ? breakdown(exit.cause) : undefined))
+  yield* onAnyLeader(
+    agents.whileLeading(
+      Effect.raceFirst(balanceLoop(settings, { advise, retryAfter: afterFailure, act }), problems.watch).pipe(
+        Effect.onExit((exit) =>
+          Effect.sync(() => problems.notePlanning(Exit.isFailure(exit) ? breakdown(exit.cause) : undefined))
+        )
       )
     )
   )

@@ -2,6 +2,7 @@
  * What primaries are waiting for before they get slots. The agents' leader polls, and the others ask it for their
  * `status`.
  */
+import { onAnyLeader } from "@coterie/election/internal/preferWorkers"
 import { Membership, PeerCall } from "@coterie/membership"
 import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
 import { Effect, Schedule, Schema } from "effect"
@@ -45,11 +46,13 @@ export const makeSlotWaits = Effect.fnUntraced(function* (
   }).pipe(Effect.orElseSucceed(() => []))
 
   let latest: ReadonlyArray<Wait> = []
-  yield* (yield* AgentElection).whileLeading(
-    Effect.map(fresh, (now) => void (latest = now)).pipe(
-      Effect.repeat(Schedule.spaced(watchInterval)),
-      Effect.asVoid,
-      Effect.ensuring(Effect.sync(() => void (latest = [])))
+  yield* onAnyLeader(
+    (yield* AgentElection).whileLeading(
+      Effect.map(fresh, (now) => void (latest = now)).pipe(
+        Effect.repeat(Schedule.spaced(watchInterval)),
+        Effect.asVoid,
+        Effect.ensuring(Effect.sync(() => void (latest = [])))
+      )
     )
   )
   const ofLeader = yield* shareFromLeader(waitsCall, () => Effect.succeed({ waits: latest, problems: [], notes: [] }))
