@@ -126,6 +126,10 @@ export interface Room {
   /** Its group's `--max-size`. */
   readonly maxBytes: number | undefined
   readonly freeBytes: number
+  /** Tells the group's other hosts that this replica's log is about to fill its disk. Repeat it while that holds. */
+  readonly warnOthers: Effect.Effect<void>
+  /** A node that has just sent such a warning. */
+  readonly warnedBy: string | undefined
 }
 
 /**

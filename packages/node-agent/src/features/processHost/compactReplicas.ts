@@ -5,6 +5,7 @@ import { Effect, FiberMap, Schedule } from "effect"
 import { toSentence } from "../../hosting/replicaFailure.ts"
 import type { Uncompacted } from "./core/rules.ts"
 import type { Hosted, HostedReplicas } from "./hostedReplicas.ts"
+import { logWarnings } from "./logWarnings.ts"
 import { diskOf } from "./measure.ts"
 import { isAlive } from "./processes.ts"
 import type { HostParts } from "./replicaHome.ts"
@@ -23,6 +24,7 @@ export const compactReplicas = Effect.fnUntraced(function* (
   const loops = yield* FiberMap.make<Hosted>()
   const failures = new WeakMap<Hosted, { readonly why: string; readonly since: number; readonly at: number }>()
   const space = yield* Effect.cachedWithTTL(diskOf(keys.directory), "400 millis")
+  const warningsOf = yield* logWarnings
   const followProcess = Effect.fnUntraced(
     function* (one: Hosted) {
       const { home } = one
@@ -31,7 +33,8 @@ export const compactReplicas = Effect.fnUntraced(function* (
       const compact = yield* engine.compactor(home.record(), home.pathOf("data"))
       let alertUntil = 0
       while (replicas.find(home.record()) === one && home.record().process?.pid === process?.pid && disk.wasOpen()) {
-        const room = { maxBytes: home.record().tenancy?.maxBytes, freeBytes: (yield* space).freeBytes }
+        const { group, tenancy } = home.record()
+        const room = { maxBytes: tenancy?.maxBytes, freeBytes: (yield* space).freeBytes, ...(yield* warningsOf(group)) }
         if (yield* compact(room)) alertUntil = (yield* monotonicMillis) + alertMillis
         failures.delete(one)
         yield* Effect.sleep((yield* monotonicMillis) < alertUntil ? 100 : 500)

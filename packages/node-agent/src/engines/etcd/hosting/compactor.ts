@@ -24,16 +24,18 @@ import { walPath } from "./logFiles.ts"
 export const compactor = Effect.fnUntraced(function* (access: Access, url: string, dataDirectory: string) {
   const admin = yield* adminOf(access, url)
   const database = fileUse(join(dataDirectory, "member/snap/db"))
+  const metrics = Effect.map(askReplica(access, `${url}/metrics`), (response) => response?.body ?? "")
   let quota = Number.NaN
   let seen = { changedAt: 0, usedBytes: 0 }
   /** The least that has been in use since the last compaction, which frees its pages bit by bit. */
   let liveBytes = 0
-  const compact: Compact = Effect.fnUntraced(function* ({ freeBytes }) {
+  const compact: Compact = Effect.fnUntraced(function* ({ freeBytes, warnedBy, warnOthers }) {
     const { bytes, changedAt } = yield* database
+    const isDiskShort = quota > 0 && (yield* isLogFillingDisk(dataDirectory, quota, freeBytes))
+    if (isDiskShort) yield* warnOthers
     if (changedAt === seen.changedAt || bytes < quotaBytesMin / 4) return false
     // The flags may have changed since the process started.
-    if (Number.isNaN(quota))
-      quota = gaugeOf((yield* askReplica(access, `${url}/metrics`))?.body ?? "", "etcd_server_quota_backend_bytes")
+    if (Number.isNaN(quota)) quota = gaugeOf(yield* metrics, "etcd_server_quota_backend_bytes")
     // A negative quota means no limit.
     if (!(quota > 0 && bytes >= quota / 4)) return false
     const { isLeader, revision, usedBytes } = yield* admin.status
@@ -41,7 +43,13 @@ export const compactor = Effect.fnUntraced(function* (access: Access, url: strin
     liveBytes = Math.min(liveBytes, usedBytes)
     const isDue = isLeader && usedBytes - liveBytes >= Math.max((quota - liveBytes) / 2, quota / 64)
     if (isDue) {
-      yield* requireRoomForLog(dataDirectory, quota, freeBytes)
+      // Only the quota slows a client down whose writes are filling a disk or the memory, so it must then take effect.
+      if (isDiskShort || warnedBy !== undefined)
+        return yield* Effect.fail(
+          `further writes would fill ${isDiskShort ? "its disk" : `the disk of ${warnedBy}`} with etcd's log; make room there`
+        )
+      if (isLogFillingMemory(yield* metrics, quota))
+        return yield* Effect.fail("further writes would fill the memory with etcd's log; upgrade to etcd 3.6 or later")
       yield* admin.compact(revision)
       liveBytes = usedBytes
     }
@@ -56,12 +64,22 @@ const quotaBytesMin = 2 ** 20
 
 const segmentBytes = 64_000_000
 
-/** Only the quota slows a client down whose writes are filling the disk with etcd's log, so it must then take effect. */
-const requireRoomForLog = Effect.fnUntraced(function* (dataDirectory: string, quota: number, freeBytes: number) {
+/** After the last compaction, the log may still grow by the quota, and so may the database. */
+const isLogFillingDisk = Effect.fnUntraced(function* (dataDirectory: string, quota: number, freeBytes: number) {
+  if (freeBytes >= 2 * quota + 2 * segmentBytes) return false
   const { length } = yield* attempt("list its log", () => readdir(join(dataDirectory, walPath)))
-  if (length > 3 && freeBytes < Math.min(quota, length * segmentBytes) + 2 * segmentBytes)
-    return yield* Effect.fail("further writes would fill its disk with etcd's log; make room there")
+  return length > 3 && freeBytes < 2 * Math.min(quota, length * segmentBytes) + 2 * segmentBytes
 })
+
+/** The first release that has `--snapshot-catchup-entries`. */
+const boundedSince = "3.6"
+
+/** Older releases keep 5,000 entries of any size in memory. */
+export const isLogFillingMemory = (metrics: string, quota: number): boolean => {
+  const [, version = boundedSince] = /^etcd_server_version\{server_version="([^"]+)"/m.exec(metrics) ?? []
+  const heapBytes = gaugeOf(metrics, "go_memstats_heap_inuse_bytes")
+  return !isWithin(version, { from: boundedSince }) && heapBytes > 2 ** 30 + 2 * quota
+}
 
 /** etcd's default for the largest request. */
 const entryBytesMax = 1.5 * 2 ** 20
@@ -78,6 +96,6 @@ export const logFlags = (flags: ReadonlyArray<string>, version = "0"): ReadonlyA
   return [
     `--snapshot-count=${entries}`,
     "--max-wals=2",
-    ...(isWithin(version, { from: "3.7" }) ? [`--snapshot-catchup-entries=${entries}`] : [])
+    ...(isWithin(version, { from: boundedSince }) ? [`--snapshot-catchup-entries=${entries}`] : [])
   ]
 }

@@ -106,7 +106,7 @@ const notCompacted = rule({
       "A replica's log or history has outgrown its room, and the host cannot compact it. rqlite's log may then fill the disk, and etcd refuses writes at its quota.",
     seen: "The host's requests for a snapshot or a compaction have failed for 15 s.",
     remedy:
-      "On rqlite, give the agents' user the permission `snapshot`, and run `coterie restart`. On etcd, that user needs the role `root`, and the disk needs room for the log."
+      "On rqlite, give the agents' user the permission `snapshot`, and run `coterie restart`. On etcd, that user needs the role `root`, and the disk of each replica needs room for the log."
   }
 })
 
