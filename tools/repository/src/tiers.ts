@@ -45,6 +45,7 @@ export const nightlyParts: Readonly<Record<string, Part>> = {
   search: { paths: /^tools\/(simulator\/|bench\/test\/(fuzz|judge)\/)/, cores: 1 },
   libraries: { paths: /^packages\/(membership|election|locality)\//, cores: 0.5 },
   shards: { paths: /^packages\/rebalancer\//, cores: 0.7 },
+  contract: { paths: /^packages\/node-agent\/test\/contract\//, cores: 2 },
   engines: { paths: /^packages\/node-agent\/test\/engines\//, cores: 0.5 },
   platform: { paths: /^packages\/node-agent\/test\/(features|e2e\/systemd)\//, cores: 0.7 },
   ui: { paths: /^packages\/node-agent\/test\/(ui|dev)\//, cores: 1 },

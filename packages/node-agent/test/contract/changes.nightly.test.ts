@@ -1,0 +1,3 @@
+import { describeChanges } from "./contract.ts"
+
+describeChanges()

@@ -1,0 +1,4 @@
+import { describeEntrances } from "./contract.ts"
+import { testEntrances } from "./entrances.ts"
+
+describeEntrances(testEntrances)

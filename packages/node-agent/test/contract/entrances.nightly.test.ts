@@ -1,0 +1,4 @@
+import { describeEntrances } from "./contract.ts"
+import { realEntrances } from "./entrances.ts"
+
+describeEntrances(realEntrances)
