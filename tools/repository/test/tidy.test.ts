@@ -25,6 +25,16 @@ describe("repository", () => {
     )
   })
 
+  it("lets only a user's work attract the lead", () => {
+    const runsUsersWork = /\/(testing|lead|jobs|leadership|runtime\/election|strategies)\//
+    const unmarked = sources.filter((path) => {
+      const code = read(path).replaceAll(/^\s*(\/\/|\/?\*).*$/gm, "")
+      const uses = code.match(/\.whileLead(er|ing)\(|\b(campaign|leaderTask)\(/g) ?? []
+      return !runsUsersWork.test(path) && uses.length > (code.match(/\bonAnyLeader[(,]/g) ?? []).length
+    })
+    assert.deepStrictEqual(unmarked, [])
+  })
+
   it("documents every public export", () => {
     const missing = Object.entries(Object.groupBy(sources, packageOf)).flatMap(([folder, paths]) => {
       const names = new Set(publicExports(folder).map((line) => line.split(" ")[1]))

@@ -96,3 +96,21 @@ it.effect("handovers to a worker that cannot lead become rare, and are logged", 
     assert.strictEqual(yield* cluster.leader, "a")
   })
 )
+
+it.effect("the pause between such handovers has a cap, and a new worker does not wait for it", () =>
+  Effect.gen(function* () {
+    const workers = ["d"]
+    const { cluster, untilTaskAt, warnings } = yield* start(workers, {
+      nodes: ["a", "b", "c", "d"],
+      timeout: "20 seconds"
+    })
+    yield* cluster.advance("16 minutes")
+    assert.lengthOf(
+      warnings.filter((line) => line.includes("running nowhere")),
+      5
+    )
+    workers.push("c")
+    yield* cluster.restart("c")
+    yield* untilTaskAt("c")
+  })
+)
