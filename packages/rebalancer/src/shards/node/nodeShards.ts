@@ -4,6 +4,7 @@
  */
 import { askLeader, Election } from "@coterie/election"
 import { type CallFailed, Membership, type NodeId, OptionInvalid, PeerCalls } from "@coterie/membership"
+import { closingTimeout } from "@coterie/membership/internal/closingTimeout"
 import { logSeldom } from "@coterie/membership/internal/logSeldom"
 import { Duration, Effect, type Scope } from "effect"
 
@@ -76,6 +77,12 @@ const makeNodeShards = Effect.fnUntraced(function* (timing: ShardTiming) {
     () => countUnreadable
   )
 
+  const describe = yield* serveDirectory(coordinator)
+  // A coordinator first finishes the moves that it has begun. A kind that leaves has waited for that already.
+  let hasHadKinds = false
+  const finishMoves = closingTimeout(Duration.millis(timing.leaseMillis / 2))(coordinator.mayStop)
+  yield* Effect.addFinalizer(() => (hasHadKinds ? Effect.void : finishMoves))
+
   return {
     timing,
     renew: (to, renewal) => {
@@ -95,12 +102,15 @@ const makeNodeShards = Effect.fnUntraced(function* (timing: ShardTiming) {
                 detail: `this process has shards called ${name} already`
               })
             )
-          : Effect.sync(() => void spaces.set(name, space)),
+          : Effect.sync(() => {
+              hasHadKinds = true
+              spaces.set(name, space)
+            }),
         () => Effect.sync(() => void spaces.delete(name))
       ),
     local: spaces,
     mayStop: coordinator.mayStop,
-    describe: yield* serveDirectory(coordinator)
+    describe
   } satisfies NodeShards
 })
 

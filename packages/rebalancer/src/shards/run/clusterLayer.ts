@@ -4,15 +4,12 @@
  */
 import { Election } from "@coterie/election"
 import type { Membership, PeerCalls } from "@coterie/membership"
-import { closingTimeout } from "@coterie/membership/internal/closingTimeout"
 import { OptionInvalid } from "@coterie/membership/internal/options"
 import { Effect, FiberHandle, Layer } from "effect"
 
 import { type JoinedKind, KindSupervisor } from "../node/KindSupervisor.ts"
-import { nodeShards } from "../node/nodeShards.ts"
 import { ShardDirectory } from "../node/ShardDirectory.ts"
-import { timingOf } from "../node/timingOf.ts"
-import { bootstrap, type BootstrapFailure, type ClusterPlace, intervalOf, leaseOf } from "./bootstrap.ts"
+import { bootstrap, type BootstrapFailure, type ClusterPlace, intervalOf } from "./bootstrap.ts"
 import { followReadiness, serveProbes } from "./serveProbes.ts"
 import { standAside } from "./standAside.ts"
 
@@ -40,7 +37,6 @@ const superviseKinds = Effect.fnUntraced(function* (options: ClusterPlace) {
   const aside = yield* makeAside
   const kinds = new Set<{ isReady: () => boolean; isLeaving: boolean }>()
   const interval = intervalOf(options)
-  let hasHadKinds = false
   // No layer knows whether kinds are still to come, so a process without one is unready.
   yield* serveProbes(options, () => kinds.size > 0 && [...kinds].every(({ isReady }) => isReady()))
 
@@ -51,7 +47,6 @@ const superviseKinds = Effect.fnUntraced(function* (options: ClusterPlace) {
 
   const admit = Effect.gen(function* () {
     const kind = { isReady: (): boolean => false, isLeaving: false }
-    hasHadKinds = true
     yield* Effect.acquireRelease(
       Effect.sync(() => kinds.add(kind)),
       () =>
@@ -72,9 +67,6 @@ const superviseKinds = Effect.fnUntraced(function* (options: ClusterPlace) {
     }
   })
 
-  // A coordinator first finishes the moves that it has begun. A kind that leaves has waited for that already.
-  const { mayStop } = yield* nodeShards(yield* timingOf({ interval }))
-  yield* Effect.addFinalizer(() => (hasHadKinds ? Effect.void : closingTimeout(leaseOf(options))(mayStop)))
   return { interval, admit } satisfies KindSupervisor["Service"]
 })
 
