@@ -1,5 +1,5 @@
 /** Scheduled jobs with Effect: every process has the same jobs, and one of them runs each tick. */
-import type { TimeInput } from "@coterie/membership/internal/options"
+import { refuseUnknown, type TimeInput } from "@coterie/membership/internal/options"
 import { Context, type Cron, Effect, FiberSet, Layer, Schema, type Scope } from "effect"
 
 import { atEachTick, checkCron } from "./jobs/cronTicks.ts"
@@ -105,7 +105,9 @@ const make = Effect.fnUntraced(function* (settings: Parameters<typeof makeJobs>[
   return ScheduledJobs.of({
     status: jobs.status,
     runOnce: (options, job) => runOnce(jobs, options, job),
-    schedule: Effect.fnUntraced(function* ({ cron: given, ...rest }, job) {
+    schedule: Effect.fnUntraced(function* (scheduled, job) {
+      yield* refuseUnknown("scheduledJob", ["name", "cron", "timeout"], scheduled)
+      const { cron: given, ...rest } = scheduled
       const { cron, periodMillis } = yield* checkCron(given)
       const options = { ...rest, period: periodMillis }
       yield* Effect.andThen(
@@ -124,7 +126,7 @@ const make = Effect.fnUntraced(function* (settings: Parameters<typeof makeJobs>[
 const runOnce = <E, R>(jobs: Jobs, options: RunOnceOptions, job: Effect.Effect<unknown, E, R>, atMillis?: number) =>
   Effect.contextWith((services: Context.Context<Exclude<R, LeaderLease>>) => {
     let aborted: AbortSignal | undefined
-    const interrupted = Effect.fail(new JobInterrupted({ job: options.name }))
+    const interrupted = Effect.suspend(() => Effect.fail(new JobInterrupted({ job: options.name })))
     const run: Job = ({ signal }) =>
       LeaderLease.use((lease) => {
         aborted = signal

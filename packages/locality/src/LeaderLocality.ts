@@ -5,7 +5,7 @@
  * cannot change the engine's members. If the driver has `inspect`, it passes over replicas that lag or are damaged.
  */
 import type { ConsensusError, ConsensusGroups, EngineReading, GroupStatus } from "@coterie/election"
-import { checkOptions } from "@coterie/membership/internal/options"
+import { checkOptions, refuseUnknown } from "@coterie/membership/internal/options"
 import { Context, type Duration, Effect, Equal, Layer, type Stream } from "effect"
 
 import type { LatencyMatrix } from "./latency/core/latencyMatrix.ts"
@@ -148,21 +148,22 @@ export class LeaderLocality extends Context.Service<
    */
   static readonly layer = (
     options: LocalityOptionsInput = {},
-    {
-      checkTransfer = () => Effect.void,
-      dataReading,
-      draining = Effect.succeed(new Set()),
-      machineOf = () => undefined
-    }: LocalityInputs = {}
+    inputs: LocalityInputs = {}
   ): Layer.Layer<LeaderLocality, never, ConsensusGroups | RttProbe> =>
     Layer.effect(
       LeaderLocality,
-      Effect.flatMap(checkOptions("LeaderLocality", LocalityOptions, options), (checked) =>
-        Effect.andThen(
-          warnOfUnusedOptions(checked),
-          makeReconciler(checked, { checkTransfer, dataReading, draining, machineOf })
-        )
-      )
+      Effect.gen(function* () {
+        yield* refuseUnknown("LeaderLocality", ["draining", "checkTransfer", "dataReading", "machineOf"], inputs)
+        const {
+          checkTransfer = () => Effect.void,
+          dataReading,
+          draining = Effect.succeed(new Set<string>()),
+          machineOf = () => undefined
+        } = inputs
+        const checked = yield* checkOptions("LeaderLocality", LocalityOptions, options)
+        yield* warnOfUnusedOptions(checked)
+        return yield* makeReconciler(checked, { checkTransfer, dataReading, draining, machineOf })
+      })
     )
 }
 

@@ -1,5 +1,6 @@
 /** Reads at a nearby replica for programs that do not use Effect. They need no agent. */
 import type { ReadLevel } from "@coterie/election"
+import { assertKnown } from "@coterie/membership/internal/options"
 import { checkLogger, layerLogger, type LoggerOption } from "@coterie/membership/internal/programLogger"
 import { Cause, Data, Effect, Exit, Scope } from "effect"
 
@@ -7,7 +8,7 @@ import { makeReads, type ReadResult } from "./Reads.ts"
 import { type CacheLimits, checkCache, type ReadOptions } from "./reads/checkRead.ts"
 import type { ReadTarget } from "./reads/openEngine.ts"
 import { ReadFailed } from "./reads/ReadFailed.ts"
-import type { ReadsOptionsInput } from "./reads/ReadsOptions.ts"
+import { ReadsOptions, type ReadsOptionsInput } from "./reads/ReadsOptions.ts"
 
 /**
  * These options say which replica to read from, and how to reach it. `Reads.layer` takes the same options, except
@@ -83,6 +84,7 @@ export interface OpenReads extends AsyncDisposable {
  *   await reads.close()
  */
 export const openReads = async ({ logger, ...options }: OpenReadsOptions): Promise<OpenReads> => {
+  assertKnown("reads", [...Object.keys(ReadsOptions.fields), "logger"], options)
   checkLogger("reads", logger)
   const scope = Scope.makeUnsafe()
   const { runUntimed, service, watch } = await makeReads(options).pipe(

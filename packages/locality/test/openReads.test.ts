@@ -46,7 +46,7 @@ describe("openReads", () => {
     ["strong", { after: -1 }, /after must be/],
     ["strong", { after: Number.NaN }, /after must be/],
     ["strong", { after: null }, /after must be/],
-    ["strong", { position: 5 }, /"position" is not an option/],
+    ["strong", { position: 5 }, /position is not an option/],
     ["strong", 5, /must be an object/]
   ])("refuses a read at %s with %j", async (level, options, message) => {
     await using reads = await openReads({ store })
@@ -59,7 +59,7 @@ describe("openReads", () => {
     [{ level: "eventual" }, /level must be "bounded_staleness/],
     [{ max: 0 }, /max must be/],
     [{ load: undefined }, /load must be a function/],
-    [{ ttl: 5 }, /"ttl" is not an option/]
+    [{ ttl: 5 }, /ttl is not an option/]
   ])("refuses a cache with %j", async (options, message) => {
     await using reads = await openReads({ store })
     assert.throws(() => reads.cache({ level: "bounded_staleness:1", load, ...options } as never), message)

@@ -4,6 +4,7 @@
  */
 import type { RuleInfo } from "@coterie/election/rules"
 import type { Reachability } from "@coterie/membership"
+import { assertKnown } from "@coterie/membership/internal/options"
 import type { Layer, Schema } from "effect"
 import type { Command } from "effect/cli"
 
@@ -71,6 +72,8 @@ export interface Feature {
   readonly events?: () => Promise<ReadonlyArray<EventKind>>
   /** Loads its tables for `coterie sql`. */
   readonly tables?: (features: ReadonlyArray<Feature>) => Promise<FeatureTables>
+  /** The names of the `parts` that its `layer` reads. The agent refuses a part that no feature names. */
+  readonly parts?: ReadonlyArray<string>
   /** Returns what runs in the agent. It may be `async`: `import()` large code here, so that commands start fast. */
   layer?(config: RuntimeConfig, parts: object): FeatureLayer<never, unknown>
 }
@@ -137,7 +140,15 @@ export const defineFeature = <
   Parts extends object = object
 >(
   feature: TypedFeature<Keys, Kinds, Strategy, Provides, Needs, Parts>
-): TypedFeature<Keys, Kinds, Strategy, Provides, Needs, Parts> => feature
+): TypedFeature<Keys, Kinds, Strategy, Provides, Needs, Parts> => {
+  assertKnown("defineFeature", featureFields, feature)
+  return feature
+}
+
+const featureFields =
+  "name config check notices reloadable engines findsGroups elections commands commandsFor subcommands status rules events tables parts layer".split(
+    " "
+  )
 
 /** The type arguments of a feature, by name; distributes over a union. */
 export type TypesOf<F> =

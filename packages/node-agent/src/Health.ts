@@ -5,7 +5,7 @@
  */
 import { monotonicMillis } from "@coterie/membership"
 import { makeAlarm, nextBeat } from "@coterie/membership/internal/alarm"
-import { checkOptions, Time } from "@coterie/membership/internal/options"
+import { assertKnown, checkOptions, Time } from "@coterie/membership/internal/options"
 import { type Cause, Clock, Context, Deferred, Duration, Effect, Layer, Metric, Predicate, Schema } from "effect"
 
 import { excuseLag, judgeLiveness, type LoopObservation, seeLoop, watchLoop } from "./core/liveness.ts"
@@ -161,8 +161,10 @@ const makeHealth = Effect.fnUntraced(function* (readinessDelay: Duration.Duratio
     addReadinessCheck: (name, isReady) => Effect.sync(() => void readinessChecks.set(name, isReady)),
     noteDeadLoop: (cause) => Effect.asVoid(Deferred.succeed(deadLoop, cause)),
     deadLoop: Deferred.await(deadLoop),
-    watchLoop: ({ counters, interval, name, stepTimeout = Duration.zero }) =>
+    watchLoop: (loop) =>
       Effect.map(nowMillis, (now) => {
+        assertKnown("watchLoop", ["name", "interval", "stepTimeout", "counters"], loop)
+        const { counters, interval, name, stepTimeout = Duration.zero } = loop
         const bounds = {
           intervalMillis: Duration.toMillis(interval),
           stepMillisMax: Duration.toMillis(stepTimeout)

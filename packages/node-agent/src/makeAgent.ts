@@ -1,4 +1,5 @@
 import type { Election } from "@coterie/election"
+import { assertKnown, refuseUnknown } from "@coterie/membership/internal/options"
 import { Effect, type FileSystem, Layer, type Types } from "effect"
 
 import { AgentFailed } from "./AgentFailed.ts"
@@ -65,12 +66,14 @@ export function makeAgent(features: ReadonlyArray<Feature>): object {
   const twice = features.find(({ name }, index) => features.findIndex((other) => other.name === name) < index)
   if (twice !== undefined) throw new Error(`the feature ${twice.name} is listed twice`)
   const schema = configSchema(features)
+  const partNames = ["heartbeatTransport", "swimTransport", ...features.flatMap(({ parts = [] }) => parts)]
   return {
     configFrom: (input: object) => configFromCode(schema, input),
     loadConfig: (sources: ConfigSources) => readConfig(schema, sources),
     layer: (config: RuntimeConfig, parts: GivenTransports = {}) =>
       Layer.unwrap(
         Effect.gen(function* () {
+          yield* refuseUnknown("the agent's layer", partNames, parts)
           const key = findUnreadSecret(schema, config)?.join(".")
           if (key !== undefined) {
             const secret = key.replace(/^.*\.|_file$/g, "")
@@ -81,6 +84,9 @@ export function makeAgent(features: ReadonlyArray<Feature>): object {
           return agentLayer(features, config, parts)
         })
       ),
-    main: (program?: Program) => runMain(commandLine(features, program), program)
+    main: (program?: Program) => {
+      assertKnown("main", ["name", "description", "version", "savesMemory"], program)
+      runMain(commandLine(features, program), program)
+    }
   }
 }

@@ -7,7 +7,8 @@
  */
 import type { Election } from "@coterie/election"
 import type { Membership, PeerCalls } from "@coterie/membership"
-import { Context, type Layer, type Schema, Stream } from "effect"
+import { refuseUnknown } from "@coterie/membership/internal/options"
+import { Context, Effect, type Layer, type Schema, Stream } from "effect"
 import type { Rpc } from "effect/rpc"
 
 import type { RunShard, ShardOwn } from "./shards/host/shardWork.ts"
@@ -22,10 +23,12 @@ import { type KindLayer, type KindParts, layerOfKinds, partsOf } from "./shards/
 import type { Unchecked } from "./shards/kinds/messageCodec.ts"
 import { codecsOf, type Messages, type ShardKindOptions } from "./shards/kinds/Messages.ts"
 import { makeLocalShards } from "./shards/memory/localShards.ts"
+import { ShardsOptions } from "./shards/model/ShardsOptions.ts"
 import type { ShardsService } from "./shards/model/ShardsService.ts"
 import type { ShardState, StateQuestion } from "./shards/model/ShardState.ts"
 import { makeClusterShards } from "./shards/node/clusterShards.ts"
 import type { ShardsOptionsInput } from "./shards/node/layerOptions.ts"
+import { checkState } from "./shards/standbys/checkState.ts"
 import type { ShardCode } from "./shards/standbys/hostWork.ts"
 import type { RunWithState } from "./shards/standbys/promote.ts"
 
@@ -113,6 +116,11 @@ export const ShardKind = {
   merge
 } as const
 
+/** `layerLocal` takes them all too, so that a program can swap the two layers. */
+const layerOptions = [...Object.keys(ShardsOptions.fields), "run", "state"].filter(
+  (name) => name !== "name" && name !== "shards"
+)
+
 function make<const Name extends string, Rpcs extends Rpc.Any, ReadRequest = Schema.Json, ReadReply = Schema.Json>(
   options: EntityKindOptions<Name, Rpcs, ReadRequest, ReadReply>
 ): EntityKind<Name, Rpcs, Messages & { readRequest: ReadRequest; readReply: ReadReply }>
@@ -154,7 +162,10 @@ function make(options: ShardKindOptions & { readonly rpcs?: AnyRpcGroup }): unkn
       const parts: KindParts = {
         name,
         shards,
-        start: start({ ...code, name, shards }),
+        start: refuseUnknown("Shards", layerOptions, given).pipe(
+          Effect.andThen(checkState("Shards", given.state)),
+          Effect.andThen(start({ ...code, name, shards }))
+        ),
         contextOf: (built) => key.context(serviceOf(built))
       }
       return Object.assign(layerOfKinds([parts]), { "~parts": parts })

@@ -5,6 +5,7 @@
  * No redirect is followed, so that credentials go nowhere but to the node they are for.
  */
 import type { HttpFailure } from "@coterie/membership/internal/httpPool"
+import { refuseUnknown } from "@coterie/membership/internal/options"
 import { Context, Duration, Effect, Metric, RcMap, Redacted, type Scope, Semaphore } from "effect"
 
 import { ProtocolViolation, TimedOut, Unavailable } from "../ConsensusGroups.ts"
@@ -63,6 +64,10 @@ export interface EngineHooks {
    */
   readonly localGroups?: (() => ReadonlyArray<{ readonly name: string; readonly url: string }>) | undefined
 }
+
+/** Dies with `OptionInvalid` if a hook is unknown. */
+export const checkHooks = (of: string, hooks: EngineHooks): Effect.Effect<void> =>
+  refuseUnknown(of, ["onRequest", "localGroups"], hooks)
 
 /** Why a request got no response. */
 export type Silence = TimedOut | Unavailable | ProtocolViolation

@@ -24,6 +24,7 @@ import {
 } from "../ConsensusGroups.ts"
 import { judgeAtDeadline, judgeTransfer, refuseStepDown, refuseTransfer } from "./core/transfer.ts"
 import { refusedTransfer } from "./refusedTransfer.ts"
+import { withCheckedOptions } from "./withCheckedOptions.ts"
 
 /** The initial state of the simulated engine. */
 export interface InMemoryGroupsOptions {
@@ -190,7 +191,7 @@ interface Node {
 
 const makeNode = (world: World, self: string): ConsensusGroups["Service"] => {
   const node: Node = { world, self }
-  return ConsensusGroups.of({
+  return withCheckedOptions({
     engine: "memory",
     capabilities: {
       targeted: !world.untargeted,

@@ -1,5 +1,5 @@
 /** Lease stores by a name in one line, such as `sqlite:coterie.db`; only the code of that store is loaded. */
-import { OptionInvalid } from "@coterie/membership/internal/options"
+import { assertKnown } from "@coterie/membership/internal/options"
 import { Duration, Effect, type Layer, Redacted } from "effect"
 
 import { readHttpStoreUrl } from "../stores/httpStoreUrl.ts"
@@ -67,8 +67,6 @@ const accessOptions = ["namespace", "tokenFile", "caFile"]
 const accessIn = (place: string): Readonly<Record<string, string>> => {
   const [url = "", ...query] = place.split("?")
   const options = Object.fromEntries(new URLSearchParams(query.join("?").replaceAll("+", "%2B")))
-  const unknown = Object.keys(options).find((key) => !accessOptions.includes(key))
-  if (unknown === undefined) return url === "" ? options : { ...options, url }
-  const detail = `${unknown} is not an option; the options are ${accessOptions.join(", ")}`
-  throw new OptionInvalid({ of: "store/kubernetes", option: unknown, detail })
+  assertKnown("store/kubernetes", accessOptions, options)
+  return url === "" ? options : { ...options, url }
 }

@@ -1,5 +1,6 @@
 /** Puts a request to the elected leader, from any node. */
 import { CallFailed, type PeerCall, type PeerCalls } from "@coterie/membership"
+import { assertKnown } from "@coterie/membership/internal/options"
 import { type Duration, Effect, Schedule, Schema } from "effect"
 
 import type { Election } from "../Election.ts"
@@ -29,12 +30,13 @@ const retryInterval = "200 millis"
  * Returns a function that makes the call to the current leader. It fails with the handler's error, or with `NoLeader`:
  * then the leader may or may not have handled the request.
  */
-export const askLeader =
-  <Request, Reply, Failure>(
-    { call }: PeerCall<Request, Reply, Failure>,
-    { calls, election, here, isTransient, patience }: AskLeaderOptions<Request, Reply, NoInfer<Failure>>
-  ) =>
-  (request: Request): Effect.Effect<Reply, Failure | NoLeader> => {
+export const askLeader = <Request, Reply, Failure>(
+  { call }: PeerCall<Request, Reply, Failure>,
+  options: AskLeaderOptions<Request, Reply, NoInfer<Failure>>
+) => {
+  assertKnown("askLeader", ["election", "calls", "here", "patience", "isTransient"], options)
+  const { calls, election, here, isTransient, patience } = options
+  return (request: Request): Effect.Effect<Reply, Failure | NoLeader> => {
     const attempt = Effect.gen(function* () {
       const { leader } = yield* election.leadership
       if (leader === undefined) return yield* new NoLeader({ detail: `${election.self} knows of no leader` })
@@ -50,6 +52,7 @@ export const askLeader =
           schedule: Schedule.upTo(Schedule.spaced(retryInterval), { duration: patience })
         })
   }
+}
 
 const isCallFailed = Schema.is(CallFailed)
 const isNoLeader = Schema.is(NoLeader)

@@ -1,4 +1,5 @@
 /** Runs a leader's work in a loop: wait for leadership, run the work, and resign when the work fails. */
+import { refuseUnknown } from "@coterie/membership/internal/options"
 import { Cause, Effect, Metric, Schedule, Schema } from "effect"
 
 import { Election } from "../Election.ts"
@@ -31,8 +32,9 @@ const backOffAfter = (failuresInARow: () => number) =>
  */
 export const campaign = Effect.fn("campaign")(function* <A, E, R>(
   effect: Effect.Effect<A, E, R>,
-  { backOff }: { readonly backOff?: Schedule.Schedule<unknown> } = {}
+  options: { readonly backOff?: Schedule.Schedule<unknown> } = {}
 ) {
+  yield* refuseUnknown("campaign", ["backOff"], options)
   const election = yield* Election
   let failuresInARow = 0
   const watched = Effect.gen(function* () {
@@ -48,7 +50,7 @@ export const campaign = Effect.fn("campaign")(function* <A, E, R>(
     )
   return yield* served.pipe(
     Effect.tapCause((cause) => (Cause.hasInterruptsOnly(cause) ? Effect.void : giveUp(cause))),
-    Effect.retry(backOff ?? backOffAfter(() => failuresInARow))
+    Effect.retry(options.backOff ?? backOffAfter(() => failuresInARow))
   )
 })
 

@@ -7,6 +7,7 @@
  * the next leader does not start beside this one's clean-up.
  */
 import type { NodeId } from "@coterie/membership"
+import { refuseUnknown } from "@coterie/membership/internal/options"
 import { Duration, Effect, Latch, Option, type Scope, Stream } from "effect"
 
 import type { Leadership } from "../Election.ts"
@@ -52,6 +53,18 @@ export interface LeaderWorkOptions {
   readonly vacancy?: Effect.Effect<Duration.Duration>
 }
 
+const optionNames = [
+  "remaining",
+  "termIsFencingToken",
+  "continues",
+  "smallTerm",
+  "smallTermAbove",
+  "grants",
+  "overlap",
+  "voters",
+  "vacancy"
+]
+
 const unlimited = () => Effect.succeed(Duration.infinity)
 
 /** Makes the work runner of `self`; `changes` must begin with the current leadership and may skip all but the latest. */
@@ -60,6 +73,8 @@ export const makeLeaderWork = Effect.fnUntraced(function* (
   changes: Stream.Stream<Leadership>,
   options: LeaderWorkOptions = {}
 ) {
+  yield* refuseUnknown("makeLeaderWork", optionNames, options)
+  yield* refuseUnknown("makeLeaderWork", ["earlier", "record"], options.grants, "grants.")
   const { remaining = unlimited } = options
   const leaseOf = makeLeaseOf(self, options)
   let running = 0

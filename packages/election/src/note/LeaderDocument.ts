@@ -1,16 +1,16 @@
-import { DocumentInvalid, DocumentTooLarge, PeerCall, PeerCalls, VersionedDocument } from "@coterie/membership"
-import { keepRunning } from "@coterie/membership/internal/keepRunning"
-import { OptionInvalid } from "@coterie/membership/internal/options"
-import { Effect, Equal, Predicate, Schema, SchemaParser, SchemaTransformation, Stream } from "effect"
-
-import { Election } from "../Election.ts"
-import { askLeader, NoLeader } from "../leadership/askLeader.ts"
 /**
  * A small document that every node reads locally, and that any node changes through the leader.
  *
  * The leader stores the value and its version in its note, and only then spreads them as a `VersionedDocument`. So a
  * new leader continues from the last confirmed change, even if that change never reached its own copy.
  */
+import { DocumentInvalid, DocumentTooLarge, PeerCall, PeerCalls, VersionedDocument } from "@coterie/membership"
+import { keepRunning } from "@coterie/membership/internal/keepRunning"
+import { OptionInvalid, refuseUnknown } from "@coterie/membership/internal/options"
+import { Effect, Equal, Predicate, Schema, SchemaParser, SchemaTransformation, Stream } from "effect"
+
+import { Election } from "../Election.ts"
+import { askLeader, NoLeader } from "../leadership/askLeader.ts"
 import { onAnyLeader } from "../leadership/preferWorkers.ts"
 import { keepUnknownFields } from "./keepUnknownFields.ts"
 import { LeaderNote, type OpenNote } from "./LeaderNote.ts"
@@ -95,7 +95,9 @@ const holdNote = Effect.fnUntraced(function* (onText: (text: string) => Effect.E
   })
 })
 
-const make = Effect.fnUntraced(function* <A>({ initial, name, schema }: LeaderDocumentOptions<A>) {
+const make = Effect.fnUntraced(function* <A>(options: LeaderDocumentOptions<A>) {
+  yield* refuseUnknown("LeaderDocument", ["name", "schema", "initial"], options)
+  const { initial, name, schema } = options
   const election = yield* Election
   if (!election.termsFence) {
     const detail = "needs an election with fencing tokens, LeasedQuorumElection or LeaseElection"

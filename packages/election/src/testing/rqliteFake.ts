@@ -5,6 +5,7 @@
  */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http"
 
+import { refuseUnknown } from "@coterie/membership/internal/options"
 import { Duration, Effect, FiberSet, Latch, type Scope } from "effect"
 
 import { close, closeKeepingPort, listen, misbehave, type Misbehaviour, textOf } from "./fakeServer.ts"
@@ -44,6 +45,12 @@ export interface RqliteFake {
 /** Starts a fake rqlite cluster on free ports; it ends with the scope. */
 export const startRqliteFake = (options: RqliteFakeOptions = {}): Effect.Effect<RqliteFake, never, Scope.Scope> =>
   Effect.gen(function* () {
+    yield* refuseUnknown(
+      "startRqliteFake",
+      ["voters", "nonVoters", "version", "legacyNodes", "electionTimeout", "user"],
+      options
+    )
+    yield* refuseUnknown("startRqliteFake", ["username", "password"], options.user, "user.")
     const cluster = makeCluster(options)
     const requests: Array<FakeRequest> = []
     const run = yield* FiberSet.makeRuntime<never, void>()

@@ -1,8 +1,8 @@
 /** The `LeaderLocality` service: the placement core, the log of its decisions, and queries about them. */
 import { ConsensusGroups, type GroupStatus } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
-import { checkOptions } from "@coterie/membership/internal/options"
-import { Duration, Effect, Option, Struct } from "effect"
+import { checkOptions, refuseUnknown } from "@coterie/membership/internal/options"
+import { Duration, Effect, Option } from "effect"
 
 import { type AdjustableOption, LocalityOptions, type LocalityOptionsInput } from "../LocalityOptions.ts"
 import { callEngine } from "./callEngine.ts"
@@ -31,10 +31,8 @@ export const makeReconciler = Effect.fnUntraced(function* (first: LocalityOption
       return options
     },
     reconfigure: Effect.fnUntraced(function* (changes: Pick<LocalityOptionsInput, AdjustableOption>) {
-      options = yield* checkOptions("LeaderLocality", LocalityOptions, {
-        ...options,
-        ...Struct.pick(changes, adjustableOptions)
-      })
+      yield* refuseUnknown("reconfigure", adjustableOptions, changes)
+      options = yield* checkOptions("LeaderLocality", LocalityOptions, { ...options, ...changes })
       yield* apply({ _tag: "Configured", limits: placementLimits(options) })
       yield* reschedule
     }),

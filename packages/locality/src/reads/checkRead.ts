@@ -1,6 +1,6 @@
 /** Checks what a program asks of a read or a cache. Plain JavaScript has no compiler to do that. */
 import { type ReadDemand, stalenessMillisOf } from "@coterie/election"
-import { OptionInvalid } from "@coterie/membership/internal/options"
+import { OptionInvalid, unknownAmong } from "@coterie/membership/internal/options"
 import { Effect } from "effect"
 
 import { ReadFailed } from "./ReadFailed.ts"
@@ -59,11 +59,8 @@ export const checkCache = (
 
 /** A sentence if the options have a key that is not known. Ignoring a misspelt `after` would weaken the read. */
 const unknownOption = (options: unknown, known: ReadonlyArray<string>): string | undefined => {
-  if (options === undefined) return undefined
-  const expected = `{ ${known.join(", ")} }`
-  if (typeof options !== "object" || options === null) return `the options must be an object, ${expected}`
-  const name = Object.keys(options).find((key) => !known.includes(key))
-  return name === undefined ? undefined : `${JSON.stringify(name)} is not an option; the options are ${expected}`
+  const isObject = options === undefined || (typeof options === "object" && options !== null)
+  return isObject ? unknownAmong(known, options)?.detail : `the options must be an object, { ${known.join(", ")} }`
 }
 
 const refuse = (option: string, detail: string) => Effect.die(new OptionInvalid({ of: "reads.cache", option, detail }))

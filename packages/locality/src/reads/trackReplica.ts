@@ -2,6 +2,7 @@
 import { type ConsensusError, leaseTimeReader, type ReadableState } from "@coterie/election"
 import { makeLoopMetrics } from "@coterie/membership"
 import { reportDefect } from "@coterie/membership/internal/keepRunning"
+import { refuseUnknown } from "@coterie/membership/internal/options"
 import { Duration, Effect, FiberSet, Latch, Metric, type Scope } from "effect"
 
 import { awaitsObservation, confirm, observe, type Tracker, untracked } from "./core/closedTime.ts"
@@ -80,6 +81,11 @@ const failuresToWarn = 6
 export const trackReplica = Effect.fnUntraced(function* (
   options: TrackOptions
 ): Effect.fn.Return<TrackedReplica, never, Scope.Scope> {
+  yield* refuseUnknown(
+    "trackReplica",
+    ["group", "confirmed", "readable", "interval", "idleAfter", "hasVoter", "confirmedNearby"],
+    options
+  )
   const nowMillis = yield* leaseTimeReader
   const intervalMillis = Duration.toMillis(options.interval)
   const failures = makeFailures(options.group)

@@ -8,6 +8,7 @@
 import { Effect, Result, Schema, SchemaTransformation, type Scope } from "effect"
 
 import type { NodeId } from "../Membership.ts"
+import { assertKnown, refuseUnknown } from "../platform/options.ts"
 import { CallFailed, type PeerCalls, type Question } from "./PeerCalls.ts"
 
 /** The limits of one call; see `Question`. `timeout` defaults to 1 second. */
@@ -60,16 +61,14 @@ export const PeerCall = {
   make
 } as const
 
+const limitNames = ["timeout", "replyBytesMax", "isSlow"]
+
 function make<Request = void, Reply = void, Failure = never>(
   options: PeerCallOptions<Request, Reply, Failure>
 ): PeerCall<Request, Reply, Failure>
-function make({
-  error,
-  name,
-  reply = Nothing,
-  request = Nothing,
-  ...declared
-}: PeerCallOptions<unknown, unknown, unknown>): PeerCall<unknown, unknown, unknown> {
+function make(options: PeerCallOptions<unknown, unknown, unknown>): PeerCall<unknown, unknown, unknown> {
+  assertKnown("PeerCall.make", ["name", "request", "reply", "error", ...limitNames], options)
+  const { error, name, reply = Nothing, request = Nothing, ...declared } = options
   const requests = jsonCodec(request)
   const outcomes = outcomeCodec(reply, error)
   const { timeout = "1 second" } = declared
@@ -79,7 +78,8 @@ function make({
     call: (calls, peer, value, limits) => {
       const failAs = (kind: string) =>
         Effect.mapError(({ message }: Schema.SchemaError) => new CallFailed({ peer, name, kind, detail: message }))
-      return requests.encode(value).pipe(
+      return refuseUnknown(name, limitNames, limits).pipe(
+        Effect.flatMap(() => requests.encode(value)),
         failAs("bad_message"),
         Effect.flatMap((payload) => calls.call(peer, { ...declared, timeout, ...limits, name, payload })),
         Effect.flatMap((payload) => outcomes.decode(payload).pipe(failAs("unreadable"))),

@@ -11,7 +11,7 @@ import { PeerCall } from "../calls/PeerCall.ts"
 import { PeerCalls } from "../calls/PeerCalls.ts"
 import { Heartbeats } from "../heartbeat/Heartbeats.ts"
 import type { NodeId } from "../Membership.ts"
-import { checkOptions, Time, timeProblem, type TimeInput } from "../platform/options.ts"
+import { checkOptions, refuseUnknown, Time, type TimeInput, timeProblem } from "../platform/options.ts"
 import { decide } from "./core/documentVersion.ts"
 import { type DocumentInvalid, type DocumentTooLarge, makeDocumentCodec, Revision } from "./documentCodec.ts"
 import { type Divergence, makeDocumentCopy, type Versioned, type VersionNotNewer } from "./documentCopy.ts"
@@ -61,6 +61,8 @@ const decodeRevision = Schema.decodeUnknownResult(Revision)
 const make = Effect.fnUntraced(function* <A>(
   options: VersionedDocumentOptions<A>
 ): Effect.fn.Return<VersionedDocument<A>, DocumentTooLarge | DocumentInvalid, Heartbeats | PeerCalls | Scope.Scope> {
+  yield* refuseUnknown("VersionedDocument", ["name", "schema", "initial", "bytesMax", "pullTimeout"], options)
+  yield* refuseUnknown("VersionedDocument", ["value", "version"], options.initial, "initial.")
   const heartbeats = yield* Heartbeats
   const calls = yield* PeerCalls
   const { name, schema, initial, bytesMax = bytesMaxDefault } = options

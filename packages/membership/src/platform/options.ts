@@ -4,10 +4,12 @@
  */
 import { Duration, Effect, Option, Predicate, Schema, SchemaAST, SchemaGetter, SchemaIssue } from "effect"
 
+import { unknownAmong } from "./core/unknownAmong.ts"
 import { problemOf, wrongOption } from "./optionProblem.ts"
 import { readTime, type TimeInput } from "./readTime.ts"
-import { unknownAmong, unknownIn } from "./unknownOptions.ts"
+import { unknownIn } from "./unknownOptions.ts"
 
+export { unknownAmong, type UnknownOption } from "./core/unknownAmong.ts"
 export { wrongOption } from "./optionProblem.ts"
 export { readTime, type TimeInput } from "./readTime.ts"
 
@@ -145,9 +147,20 @@ export const checked = <S extends Schema.Top, E>(
 ): Effect.Effect<S["Type"], E> => Effect.mapError(decode(schema, input, []), ({ detail }) => new Refusal({ detail }))
 
 /** Dies with `OptionInvalid` if an option is not among `known`. It is for options that have no schema. */
-export const refuseUnknown = (of: string, known: ReadonlyArray<string>, input: unknown): Effect.Effect<void> => {
-  const problem = unknownAmong(known, input)
+export const refuseUnknown = (
+  of: string,
+  known: ReadonlyArray<string>,
+  input: unknown,
+  prefix?: string
+): Effect.Effect<void> => {
+  const problem = unknownAmong(known, input, prefix)
   return problem === undefined ? Effect.void : Effect.die(new OptionInvalid({ of, ...problem }))
+}
+
+/** As `refuseUnknown`, for a function that returns no effect: it throws. */
+export const assertKnown = (of: string, known: ReadonlyArray<string>, input: unknown, prefix?: string): void => {
+  const problem = unknownAmong(known, input, prefix)
+  if (problem !== undefined) throw new OptionInvalid({ of, ...problem })
 }
 
 /** Dies with `OptionInvalid` unless the port is unset, a whole number, or its digits. The system judges the range. */

@@ -8,6 +8,7 @@ import { Effect, type Redacted } from "effect"
 
 import { type KeyInvalid, type Keyring, type KeyringFull, makeKeyring, withoutKeys } from "../keyring/Keyring.ts"
 import type { NodeId } from "../Membership.ts"
+import { refuseUnknown } from "../platform/options.ts"
 import { drawInstance, makeFrameTrust } from "../swim/seal/frameTrust.ts"
 import { answerStream, openStream } from "../swim/seal/streamSeal.ts"
 import type { HttpAnswer } from "./HttpAnswer.ts"
@@ -46,6 +47,7 @@ export interface HttpSeal {
 export const makeHttpSeal = Effect.fn("HttpSeal.make")(function* (
   options: HttpSealOptions
 ): Effect.fn.Return<HttpSeal, KeyInvalid | KeyringFull> {
+  yield* refuseUnknown("makeHttpSeal", ["cluster", "self", "keys", "acceptPlaintext"], options)
   const { acceptPlaintext = false, cluster, keys, self } = options
   const keyring = yield* makeKeyring(keys)
   const instance = drawInstance()

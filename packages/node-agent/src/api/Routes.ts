@@ -2,6 +2,7 @@
  * The routes of the operators' API. The runtime and the features add theirs while the agent starts; all but static
  * files are served behind one guard.
  */
+import { refuseUnknown } from "@coterie/membership/internal/options"
 import { Context, Effect, type Layer, Record } from "effect"
 import { HttpRouter, type HttpServerResponse } from "effect/http"
 import type { HttpApiEndpoint, HttpApiGroup } from "effect/http-api"
@@ -119,6 +120,7 @@ export const servePlain = Effect.fnUntraced(function* <E, R>(
   respond: Effect.Effect<HttpServerResponse.HttpServerResponse, E, R | HttpRouter.Provided>,
   options?: PlainOptions
 ) {
+  yield* refuseUnknown("servePlain", ["replace"], options)
   const provide = yield* provideCallersServices<Exclude<R, HttpRouter.Provided>>()
   yield* (yield* Routes).addPlain(HttpRouter.route(method, path, provide(respond)), options)
 })

@@ -1,6 +1,7 @@
 /** The port of an engine: all that the agent and its commands know about one value of `backend.kind`. */
 import type { ConsensusGroups, EngineReading, Finding, GroupMembers } from "@coterie/election"
 import type { RuleInfo } from "@coterie/election/rules"
+import { assertKnown } from "@coterie/membership/internal/options"
 import type { Duration, Effect, Layer, Schema, Scope } from "effect"
 
 import type { AgentFailed } from "../AgentFailed.ts"
@@ -85,4 +86,12 @@ export interface EngineKind<Keys extends Schema.Struct.Fields = Schema.Struct.Fi
 /** Declares a kind of engine. Its functions get the values of its keys typed. */
 export const defineEngine = <Keys extends Schema.Struct.Fields>(
   kind: EngineKind<Keys, Schema.Struct.Type<NoInfer<Keys>>>
-): EngineKind<Keys, Schema.Struct.Type<Keys>> => kind
+): EngineKind<Keys, Schema.Struct.Type<Keys>> => {
+  assertKnown("defineEngine", engineFields, kind)
+  return kind
+}
+
+const engineFields =
+  "keys title reloadable check address diagnosis open groups members hosting primaries isUnsharded hidesReplicaAddresses storeField".split(
+    " "
+  )

@@ -2,6 +2,7 @@
  * The seam by which a feature declares its tables for `coterie sql`. The console reads them through the API; the agent
  * never loads them.
  */
+import { assertKnown } from "@coterie/membership/internal/options"
 import { type Effect, type FileSystem, type Schema, SchemaAST, String as Text } from "effect"
 import type { HttpClient } from "effect/http"
 
@@ -97,21 +98,21 @@ interface TableSpec<F extends Fields, Shown extends keyof F> extends RowSource<
  * Declares a table. A column has the name of its field in snake case, and the type that fits the field's schema. An
  * absent value is NULL.
  */
-export const defineTable = <F extends Fields, Shown extends keyof F & string>({
-  columns,
-  fields,
-  ...table
-}: TableSpec<F, Shown>): Table => ({
-  ...table,
-  columns: Object.entries<ColumnSpec>(columns).map(([field, spec]) => {
-    const {
-      comment,
-      name = Text.camelToSnake(field),
-      type = typeOf(fields[field]?.ast)
-    } = typeof spec === "string" ? { comment: spec } : spec
-    return { field, name, type, comment }
-  })
-})
+export const defineTable = <F extends Fields, Shown extends keyof F & string>(declared: TableSpec<F, Shown>): Table => {
+  assertKnown("defineTable", ["name", "comment", "fields", "columns", "read", "readLocal", "cachedMillis"], declared)
+  const { columns, fields, ...table } = declared
+  return {
+    ...table,
+    columns: Object.entries<ColumnSpec>(columns).map(([field, spec]) => {
+      const {
+        comment,
+        name = Text.camelToSnake(field),
+        type = typeOf(fields[field]?.ast)
+      } = typeof spec === "string" ? { comment: spec } : spec
+      return { field, name, type, comment }
+    })
+  }
+}
 
 const typeOf = (ast: SchemaAST.AST | undefined): ColumnType => {
   if (ast === undefined) return "jsonb"

@@ -12,8 +12,9 @@ import { checkOptions } from "@coterie/membership/internal/options"
 import { Cache, Effect, Layer } from "effect"
 
 import { ConsensusGroups } from "../../ConsensusGroups.ts"
-import { type EngineHooks, makeEngineHttp } from "../EngineHttp.ts"
+import { checkHooks, type EngineHooks, makeEngineHttp } from "../EngineHttp.ts"
 import { during } from "../transferLeadership.ts"
+import { withCheckedOptions } from "../withCheckedOptions.ts"
 import { clientUrls, find, makeDriver, probeMember, reachability } from "./driver.ts"
 import { EtcdOptions } from "./EtcdOptions.ts"
 import { makeInspect } from "./inspect.ts"
@@ -34,7 +35,11 @@ export const layerEtcd = (
 ): Layer.Layer<ConsensusGroups> =>
   Layer.effect(
     ConsensusGroups,
-    Effect.flatMap(checkOptions("engine/etcd", EtcdOptions, options), (checked) => makeGroups(checked, hooks))
+    checkHooks("engine/etcd", hooks).pipe(
+      Effect.andThen(checkOptions("engine/etcd", EtcdOptions, options)),
+      Effect.flatMap((checked) => makeGroups(checked, hooks)),
+      Effect.map(withCheckedOptions)
+    )
   )
 
 const makeGroups = Effect.fnUntraced(function* (options: EtcdOptions, hooks: EngineHooks) {

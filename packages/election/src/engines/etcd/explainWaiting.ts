@@ -2,10 +2,11 @@
  * After a start, a member answers no client until it has found a quorum. Meanwhile, only its peer port tells whom it
  * waits for.
  */
+import { refuseUnknown } from "@coterie/membership/internal/options"
 import { Clock, Duration, Effect } from "effect"
 
 import { makeEngineHttp } from "../EngineHttp.ts"
-import type { EngineTls } from "../optionFields.ts"
+import { EngineTls } from "../optionFields.ts"
 import { readPeerChain } from "../raft/certificates.ts"
 import type { ListedMember } from "../raft/RaftSurvey.ts"
 import { type AskedPeer, clientUrlOf, type PeerAnswers, peersOf, whyWaiting } from "./core/whyWaiting.ts"
@@ -16,9 +17,12 @@ import { askPeerPort, type Caller, findPeerPort, readMetrics } from "./peerPort.
  * if nothing points to etcd.
  */
 export const explainWaitingEtcd = Effect.fnUntraced(function* (
-  { tls, url }: { readonly url: string; readonly tls?: EngineTls | undefined },
+  options: { readonly url: string; readonly tls?: EngineTls | undefined },
   timeout: Duration.Duration
 ) {
+  yield* refuseUnknown("explainWaitingEtcd", ["url", "tls"], options)
+  const { tls, url } = options
+  yield* refuseUnknown("explainWaitingEtcd", Object.keys(EngineTls.fields), tls, "tls.")
   const caller = { tls, http: yield* makeEngineHttp({ engine: "etcd", responseBytesMax: 4_194_304 }) }
   const step = Duration.times(timeout, 0.6)
   const found = yield* findPeerPort(caller, url, step)

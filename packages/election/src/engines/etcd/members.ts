@@ -11,7 +11,7 @@ import { type Duration, Effect, Layer } from "effect"
 import { type ProtocolViolation, Unauthorized, Unavailable, Unsupported } from "../../ConsensusGroups.ts"
 import { type ChangeOutcome, GroupMembers, MembersUnreadable } from "../../GroupMembers.ts"
 import { isDowngrade } from "../core/isDowngrade.ts"
-import { type EngineHooks, makeEngineHttp, type Silence } from "../EngineHttp.ts"
+import { checkHooks, type EngineHooks, makeEngineHttp, type Silence } from "../EngineHttp.ts"
 import { followGroups } from "../followGroups.ts"
 import type { MemberChange, Newcomer } from "../members/core/MembersReading.ts"
 import {
@@ -49,6 +49,7 @@ export const layerEtcdMembers = (
   Layer.effect(
     GroupMembers,
     Effect.gen(function* () {
+      yield* checkHooks("members/etcd", hooks)
       const options = yield* checkOptions("members/etcd", EtcdOptions, input)
       const { responseBytesMax } = options
       const http = withGrpc(

@@ -11,7 +11,7 @@ import { Duration, Effect, Layer } from "effect"
 import { ProtocolViolation, Unauthorized, Unavailable } from "../../ConsensusGroups.ts"
 import { type ChangeOutcome, GroupMembers } from "../../GroupMembers.ts"
 import { isDowngrade } from "../core/isDowngrade.ts"
-import { type EngineHooks, type EngineHttp, type HttpQuestion, makeEngineHttp } from "../EngineHttp.ts"
+import { checkHooks, type EngineHooks, type EngineHttp, type HttpQuestion, makeEngineHttp } from "../EngineHttp.ts"
 import type { MemberChange } from "../members/core/MembersReading.ts"
 import {
   accepted,
@@ -43,6 +43,7 @@ export const layerRqliteMembers = (
   Layer.effect(
     GroupMembers,
     Effect.gen(function* () {
+      yield* checkHooks("members/rqlite", hooks)
       const options = yield* checkOptions("members/rqlite", RqliteOptions, input)
       const { responseBytesMax } = options
       const http = yield* makeEngineHttp({ ...hooks, engine: "rqlite", responseBytesMax })

@@ -8,8 +8,9 @@ import { checkOptions } from "@coterie/membership/internal/options"
 import { Effect, Layer } from "effect"
 
 import { ConsensusGroups } from "../../ConsensusGroups.ts"
-import { type EngineHooks } from "../EngineHttp.ts"
+import { checkHooks, type EngineHooks } from "../EngineHttp.ts"
 import { during } from "../transferLeadership.ts"
+import { withCheckedOptions } from "../withCheckedOptions.ts"
 import { timesNodes } from "./core/rqliteAnswers.ts"
 import { clientUrls, makeDriver, probeReplica, readNodes, readStatus, rttRows } from "./driver.ts"
 import { makeGroupDirectory } from "./groupDirectory.ts"
@@ -30,7 +31,11 @@ export const layerRqlite = (
 ): Layer.Layer<ConsensusGroups> =>
   Layer.effect(
     ConsensusGroups,
-    Effect.flatMap(checkOptions("engine/rqlite", RqliteOptions, options), (checked) => makeGroups(checked, hooks))
+    checkHooks("engine/rqlite", hooks).pipe(
+      Effect.andThen(checkOptions("engine/rqlite", RqliteOptions, options)),
+      Effect.flatMap((checked) => makeGroups(checked, hooks)),
+      Effect.map(withCheckedOptions)
+    )
   )
 
 const makeGroups = Effect.fnUntraced(function* (options: RqliteOptions, hooks: EngineHooks) {

@@ -1,5 +1,5 @@
 /** Assembles the store in PostgreSQL, for a URL and for the application's pool. */
-import { checkOptions } from "@coterie/membership/internal/options"
+import { checkOptions, refuseUnknown } from "@coterie/membership/internal/options"
 import { Duration, Effect, Layer, Redacted, Schema } from "effect"
 
 import { LeaseStore } from "../LeaseStore.ts"
@@ -58,7 +58,8 @@ export const layerOfPool = (options: {
 }): Layer.Layer<LeaseStore> =>
   Layer.effect(
     LeaseStore,
-    Effect.flatMap(loadPg, (pg) =>
-      makePostgresStore(pg, { server: options.pool, schema: options.schema, timeout: Duration.seconds(2) })
+    Effect.flatMap(
+      Effect.andThen(refuseUnknown("store/postgres", ["pool", "schema"], options, "store."), loadPg),
+      (pg) => makePostgresStore(pg, { server: options.pool, schema: options.schema, timeout: Duration.seconds(2) })
     )
   )

@@ -1,4 +1,5 @@
 /** What a command and its parameters tell the help and the completions. */
+import { assertKnown } from "@coterie/membership/internal/options"
 import { Context } from "effect"
 import { Command } from "effect/cli"
 
@@ -23,9 +24,9 @@ export interface CommandHelp {
 export class Help extends Context.Service<Help, CommandHelp>()("@coterie/node-agent/cli/help/withHelp/Help") {}
 
 /** Gives a command its description and examples. A command with subcommands also shows the first example of each. */
-export const withHelp =
-  (help: CommandHelp) =>
-  <Name extends string, Input, Shared, E, R>(
+export const withHelp = (help: CommandHelp) => {
+  assertKnown("withHelp", ["description", "examples", "uses", "usage"], help)
+  return <Name extends string, Input, Shared, E, R>(
     self: Command.Command<Name, Input, Shared, E, R>
   ): Command.Command<Name, Input, Shared, E, R> =>
     self.pipe(
@@ -38,6 +39,7 @@ export const withHelp =
       ),
       Command.annotate(Help, help)
     )
+}
 
 /** The annotation of the root command with the program's version. */
 export class Version extends Context.Service<Version, string>()("@coterie/node-agent/cli/help/withHelp/Version") {}

@@ -38,7 +38,7 @@ export const diagnose = (reading: EngineReading, options: DiagnoseOptions = {}):
   const facts = sharedFacts(reading, options, accepted)
   const all = [...applyRules(firstRules, facts), ...reading.findings, ...applyRules(lastRules, facts)]
   const found = options.isHosted === true ? withHostedRemedies(all, reading, options.living) : all
-  const { findings, muted } = resolve(found, { ...options, muted: accepted })
+  const { findings, muted } = resolve(found, { ageOf: options.ageOf, muted: accepted })
   return {
     verdict: findings.every(({ level }) => level === "note") ? "ok" : "degraded",
     findings,

@@ -42,5 +42,6 @@ export const groups = defineFeature({
     (await import("./core/discoveryRules.ts")).skippedRecords
   ],
   tables: async (features) => (await import("./tables.ts")).groupsTables(engineKindsOf(features)),
+  parts: ["consensusGroups"],
   layer: async (config, parts: GroupsParts) => (await import("./layer.ts")).groupsLayer(config, parts.consensusGroups)
 })

@@ -19,5 +19,6 @@ export const locality = defineFeature({
   status: [localityStatus],
   events: async () => [(await import("./events.ts")).localityEvents],
   tables: async () => (await import("./tables.ts")).localityTables,
+  parts: ["localityOptions", "rttProbe"],
   layer: async (config, parts: LocalityParts) => (await import("./layer.ts")).localityLayer(config, parts)
 })

@@ -8,6 +8,7 @@ import type { Finding } from "@coterie/election"
 import { onAnyLeader } from "@coterie/election/internal/preferWorkers"
 import { applyRules } from "@coterie/election/rules"
 import { Membership, monotonicMillis } from "@coterie/membership"
+import { refuseUnknown } from "@coterie/membership/internal/options"
 import { ReplicaHost } from "@coterie/rebalancer"
 import { Duration, Effect, Layer, Ref } from "effect"
 
@@ -152,17 +153,31 @@ const decide = <E>(send: (how: Pick<ReplicaRequest, "dryRun" | "id" | "replica">
     Effect.map(({ sentences }) => sentences)
   )
 
-const serviceOf = (coordinator: Coordinator, endpoints: Replicas["Service"]["endpoints"]): Replicas["Service"] => {
+export const serviceOf = (
+  coordinator: Coordinator,
+  endpoints: Replicas["Service"]["endpoints"]
+): Replicas["Service"] => {
   const by = "a feature"
   const settle = (action: ReplicaRequest["action"], group: string, node: string, again?: boolean) =>
     decide((how) => coordinator.settle({ action, group, node, again, by, ...how }))
   return {
     place: (group, replicas) => coordinator.place({ group, replicas }),
-    recover: (group, { again, from }) => settle("recover", group, from, again),
-    discard: (group, { node }) => settle("discard", group, node),
+    recover: (group, survivor) =>
+      Effect.andThen(refuseUnknown("recover", ["from", "again"], survivor), () =>
+        settle("recover", group, survivor.from, survivor.again)
+      ),
+    discard: (group, replica) =>
+      Effect.andThen(refuseUnknown("discard", ["node"], replica), () => settle("discard", group, replica.node)),
     create: (group, wanted = {}) =>
-      Effect.map(coordinator.create(createRequest(group, wanted, by)), ({ sentences }) => sentences),
-    set: (group, { replicas }) => Effect.map(coordinator.resize({ group, replicas, by }), ({ sentences }) => sentences),
+      refuseUnknown("create", ["replicas", "profile"], wanted).pipe(
+        Effect.flatMap(() => coordinator.create(createRequest(group, wanted, by))),
+        Effect.map(({ sentences }) => sentences)
+      ),
+    set: (group, wanted) =>
+      refuseUnknown("set", ["replicas"], wanted).pipe(
+        Effect.flatMap(() => coordinator.resize({ group, replicas: wanted.replicas, by })),
+        Effect.map(({ sentences }) => sentences)
+      ),
     delete: (group) => decide((how) => coordinator.delete({ group, by, ...how })),
     endpoints
   }

@@ -3,6 +3,7 @@ import type { Finding } from "@coterie/election"
 import { findingKey, shellLine } from "@coterie/election/rules"
 import { type CallFailed, type Member, Membership, monotonicMillis } from "@coterie/membership"
 import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
+import { refuseUnknown } from "@coterie/membership/internal/options"
 import { Effect, Hash, Latch } from "effect"
 
 import { noServer, serverLabel } from "../../core/labels.ts"
@@ -96,7 +97,8 @@ export const makeEngineHealth = Effect.gen(function* () {
   const health = {
     fresh: Effect.suspend(() => platform()?.fresh ?? fresh),
     thorough: Effect.suspend(() => about({ isThorough: true })),
-    about,
+    about: (scope) =>
+      Effect.andThen(refuseUnknown("about", ["groups", "nodes", "isThorough"], scope), () => about(scope)),
     latest: Effect.suspend(() => (last === undefined ? atRest : Effect.succeed(last.reports))),
     recheck: Effect.andThen(shared.forget, check("known", 1000)),
     forget: shared.expectStop,

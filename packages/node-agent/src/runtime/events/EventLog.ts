@@ -2,6 +2,7 @@
  * The newest events of this node. Readers hold a number, not a queue: one that is slow finds a gap, and costs no
  * memory.
  */
+import { assertKnown } from "@coterie/membership/internal/options"
 import { Clock, Context, DateTime, Deferred, Effect, Metric, Option, Stream } from "effect"
 
 import type { AnyEvent, EventGap, Happening } from "./AgentEvent.ts"
@@ -53,8 +54,10 @@ export const makeEventLog = Effect.gen(function* () {
     yield* Deferred.succeed(told, undefined)
   })
 
-  const recent = ({ limit, maxAgeMillis = Infinity }: EventSelection) =>
+  const recent = (selection: EventSelection) =>
     Effect.map(Clock.currentTimeMillis, (nowMillis) => {
+      assertKnown("EventLog", ["limit", "maxAgeMillis"], selection)
+      const { limit, maxAgeMillis = Infinity } = selection
       // Times in ISO 8601 compare as text.
       const since = DateTime.formatIso(DateTime.makeUnsafe(Math.max(0, nowMillis - maxAgeMillis)))
       const { events } = eventsAfter(ring, Math.max(oldestId(ring), ring.nextId - limit) - 1, limit)

@@ -1,4 +1,5 @@
 /** A feature's part of the status, as both the agent and the command line know it. */
+import { assertKnown } from "@coterie/membership/internal/options"
 import type { Schema } from "effect"
 
 import { tableOf } from "../../core/featureTable.ts"
@@ -13,7 +14,10 @@ export interface StatusField<S extends Schema.Codec<unknown, unknown> = Schema.C
 }
 
 /** Declares a field of the status. List it in the feature's `status`, and give it a value with `Status.show`. */
-export const statusField = <S extends Schema.Codec<unknown, unknown>>(field: StatusField<S>): StatusField<S> => field
+export const statusField = <S extends Schema.Codec<unknown, unknown>>(field: StatusField<S>): StatusField<S> => {
+  assertKnown("statusField", ["name", "schema", "label", "line"], field)
+  return field
+}
 
 /** The fields of all features. Throws if two have the same name. */
 export const statusFieldsOf = (

@@ -36,8 +36,8 @@ import { firstStanding, isEmptying, type Layout, makeLayout, restore, standingOf
 import { indexPenalty, type PenaltyOf } from "./model/penalty.ts"
 import type { ExplainedPlan } from "./model/plan.ts"
 import { type Search, startSearch } from "./model/search.ts"
-import { defaultSettings, type PlannerSettings, withDefaults } from "./model/settings.ts"
-import { findStray, show } from "./model/shapes.ts"
+import { type PlannerSettings, withDefaults } from "./model/settings.ts"
+import { show } from "./model/shapes.ts"
 import type { ClusterSnapshot } from "./model/snapshot.ts"
 import { amountUnmet, findOverLimit } from "./model/unmet.ts"
 import { findUnsettled } from "./model/unsettled.ts"
@@ -57,13 +57,12 @@ export interface PlanShardsSettings extends Partial<PlannerSettings> {
 
 /** Plans from a valid snapshot. Equal snapshots and settings give equal plans on every machine. */
 export const planShards = (snapshot: ClusterSnapshot, changes?: PlanShardsSettings): ExplainedPlan => {
-  const stray = findStray(changes, [...Object.keys(defaultSettings), "maxMoves", "penaltyOf"])
-  if (stray !== undefined) throw new RangeError(`the object with the planner's settings ${stray}`)
+  const settings = withDefaults(changes, ["penaltyOf"])
   const penaltyOf = changes?.penaltyOf ?? undefined
   if (penaltyOf !== undefined && typeof penaltyOf !== "function")
     throw new RangeError(`the planner's setting penaltyOf is ${show(penaltyOf)}: it must be a function of a move`)
   const layout = makeLayout(snapshot, penaltyOf && indexPenalty(snapshot, penaltyOf))
-  return planLayout({ snapshot, layout, bounds: lowerBounds(layout) }, withDefaults(changes))
+  return planLayout({ snapshot, layout, bounds: lowerBounds(layout) }, settings)
 }
 
 /** What a plan is made from, indexed. */

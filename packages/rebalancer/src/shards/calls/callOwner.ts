@@ -18,6 +18,7 @@
 import { monotonicMillisOf, type NodeId } from "@coterie/membership"
 import { type Alarm, makeAlarm } from "@coterie/membership/internal/alarm"
 import { keepRunning } from "@coterie/membership/internal/keepRunning"
+import { unknownAmong, type UnknownOption } from "@coterie/membership/internal/options"
 import { Clock, Context, Duration, Effect, Latch, Metric, Result, type Schema, Tracer } from "effect"
 
 import { shardOfKey } from "../core/shardOfKey.ts"
@@ -38,7 +39,7 @@ import {
   unsendableQuestion
 } from "./openRequests.ts"
 import { Slab } from "./Slab.ts"
-import { type CallerSpan, isTraced, type NamedCall, propagated, spanAttributes } from "./spans.ts"
+import { type CallerSpan, isTraced, type NamedCall, propagated, spanAttributes, spanName } from "./spans.ts"
 import {
   decodeAnnotated,
   decodeAnnotatedThrown,
@@ -87,6 +88,8 @@ export interface CallerOptions extends ShardCallOptions {
   /** The shard or the handler that makes this call. */
   readonly origin?: CallOrigin | undefined
   readonly span?: CallerSpan | undefined
+  /** What the user has passed and the entrance does not know. The call is then refused. */
+  readonly unknown?: UnknownOption | undefined
 }
 
 /** The calls that one process makes to the shards of one name. */
@@ -185,6 +188,8 @@ export const makeCaller = Effect.fnUntraced(function* (route: Route) {
   } satisfies Caller
 })
 
+const callOptions = ["timeout"]
+
 /** The `call` of a caller. It is no `Effect.fn`, whose stack trace would be the largest cost of a call. */
 export const effectCall =
   (caller: Caller): ShardsService["call"] =>
@@ -194,15 +199,21 @@ export const effectCall =
       const origin = Context.get(context, CallOrigin)
       const send = (span?: Tracer.AnySpan) =>
         Effect.callback<Schema.Json, ShardCallFailed>((resume) => {
-          const own = { timeout: options?.timeout, held, origin, span: propagated(span) }
+          const own = {
+            timeout: options?.timeout,
+            held,
+            origin,
+            span: propagated(span),
+            unknown: unknownAmong(callOptions, options)
+          }
           return Effect.sync(
             caller.call<Schema.Json>(key, question, own, (result) => resume(Effect.fromResult(result)))
           )
         })
-      if (options?.spanName === false) return send(Context.getOrUndefined(context, Tracer.ParentSpan))
+      if (options?.[spanName] === false) return send(Context.getOrUndefined(context, Tracer.ParentSpan))
       if (!isTraced(context)) return send()
       const attributes = spanAttributes(locateKey(key, caller.count))
-      return Effect.useSpan(options?.spanName ?? "Shards.call", { kind: "client", attributes }, send)
+      return Effect.useSpan(options?.[spanName] ?? "Shards.call", { kind: "client", attributes }, send)
     })
 
 interface Calls {
@@ -314,6 +325,7 @@ const refusalOf = (calls: Calls, recipient: Recipient): Unsent | undefined => {
 
 const prepare = (calls: Calls, request: Request): Pick<Call, "question" | "timeoutMillis"> | Unsent => {
   const { key, options, question } = request
+  if (options?.unknown !== undefined) return { code: "invalidQuestion", detail: options.unknown.detail }
   const checked = checkRequest(key, options?.timeout)
   if (typeof checked !== "number") return checked
   const refusal = refusalOf(calls, request)

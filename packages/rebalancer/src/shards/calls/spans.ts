@@ -7,9 +7,12 @@ import type { ShardCallOptions } from "../model/ShardsService.ts"
 /** The caller's span, as far as it travels. */
 export type CallerSpan = Pick<Tracer.AnySpan, "traceId" | "spanId" | "sampled">
 
+/** No option of a user can have this key. */
+export const spanName = Symbol("spanName")
+
 /** The options of a call that names its own span, or has none. */
 export interface NamedCall extends ShardCallOptions {
-  readonly spanName?: string | false
+  readonly [spanName]?: string | false
 }
 
 /** A tracer of ours around another. */

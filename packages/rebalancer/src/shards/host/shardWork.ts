@@ -3,6 +3,7 @@
  * from outside.
  */
 import { monotonicMillisOf } from "@coterie/membership"
+import { assertKnown } from "@coterie/membership/internal/options"
 import { Cause, Clock, Context, Duration, Effect, Fiber, Metric, Random, type Schema, type Scope, Stream } from "effect"
 
 import { readsNotes } from "../calls/Annotated.ts"
@@ -351,14 +352,16 @@ const leaseOf = (name: string, { leftMillis, shard, token }: Grant, requests: Re
     remaining: Effect.sync(() => Duration.millis(leftMillis())),
     check: Effect.suspend(() => (leftMillis() > 0 ? Effect.void : Effect.fail(new ShardLost({ name, shard, token })))),
     answer: <R>(handler: (asked: ShardQuestion) => Effect.Effect<Schema.Json, never, R>, options?: AnswerOptions) =>
-      Effect.contextWith((services: Context.Context<R>) =>
-        requests.offer({ ...options, kind: "call", handler: effectHandler(handler, services) })
-      ),
+      Effect.contextWith((services: Context.Context<R>) => {
+        assertKnown("answer", ["schema", "oneAtATime"], options)
+        return requests.offer({ ...options, kind: "call", handler: effectHandler(handler, services) })
+      }),
     stream: <R>(
       generate: (asked: ShardSubscription<unknown, unknown>) => Stream.Stream<unknown, unknown, R>,
       options?: AnswerOptions
     ) =>
       Effect.contextWith((services: Context.Context<R>) => {
+        assertKnown("stream", ["schema"], options)
         // The shard waits for a stream's finalizers, as it does for those of a call.
         const held = (asked: StreamCall<unknown, unknown>) =>
           Stream.unwrap(Effect.map(requests.hold(asked.signal), () => generate(asked)))

@@ -1,5 +1,5 @@
 /** A misspelt option of a kind would leave its messages unchecked, so it is refused. */
-import { checkOptions, OptionInvalid } from "@coterie/membership/internal/options"
+import { assertKnown, checkOptions, OptionInvalid } from "@coterie/membership/internal/options"
 import { Effect, Predicate, Schema } from "effect"
 
 import { shardSetOptions } from "../model/ShardsOptions.ts"
@@ -8,13 +8,16 @@ import type { ShardKindOptions } from "./Messages.ts"
 
 const of = "ShardKind.make"
 const ShardSet = Schema.Struct(shardSetOptions)
-const messages = ["request", "reply", "error", "stream.request", "stream.item", "read.request", "read.reply"]
+const known = ["name", "shards", "rpcs", "onExcessProperty", "request", "reply", "error", "stream", "read"]
 
 /** Returns the name and the number of shards. Throws `OptionInvalid`. */
 export const checkKindOptions = ({
   rpcs,
   ...options
 }: ShardKindOptions & { readonly rpcs?: AnyRpcGroup | undefined }) => {
+  assertKnown(of, known, options)
+  assertKnown(of, ["request", "item"], options.stream, "stream.")
+  assertKnown(of, ["request", "reply"], options.read, "read.")
   if (rpcs !== undefined) checkRpcs(rpcs, options)
   const { name, onExcessProperty, read = {}, shards, stream = {}, ...calls } = options
   if (![undefined, "ignore"].includes(onExcessProperty))
@@ -56,8 +59,6 @@ const checkRpcs = (rpcs: AnyRpcGroup, options: ShardKindOptions): void => {
 
 const checkMessage = (option: string, value: unknown): void => {
   const refused = refusing(option)
-  if (!messages.includes(option))
-    throw refused(`is not an option; the options are name, shards, rpcs, onExcessProperty, ${messages.join(", ")}`)
   if (value === undefined || Schema.isSchema(value)) return
   if (option === "error") throw refused("must be a schema of Effect, which tells your errors from defects")
   if (!Predicate.isTagged(value, "Unchecked")) throw refused("must be a schema of Effect, or ShardKind.unchecked()")

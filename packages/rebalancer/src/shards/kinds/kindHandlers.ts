@@ -1,4 +1,5 @@
 /** The owner's side of a kind of shards: it decodes requests, and encodes replies and errors. */
+import { refuseUnknown } from "@coterie/membership/internal/options"
 import { Effect, type Scope, Stream } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
 
@@ -42,8 +43,11 @@ export const kindHandlers = ({ error, item, reply, request, streamRequest }: Cod
   const streamSchema = standardSchema(streamRequest.decode)
   return {
     answer: (handler, options) =>
-      ShardLease.use((lease) =>
-        lease.answer((asked) => encodeOutcome(() => handler(asked), { reply, error }), { ...options, schema })
+      Effect.andThen(
+        refuseUnknown("answer", ["oneAtATime"], options),
+        ShardLease.use((lease) =>
+          lease.answer((asked) => encodeOutcome(() => handler(asked), { reply, error }), { ...options, schema })
+        )
       ),
     stream: (handler) =>
       ShardLease.use((lease) =>

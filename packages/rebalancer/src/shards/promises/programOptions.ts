@@ -7,6 +7,7 @@ import { checkLogger, type LoggerOption } from "@coterie/membership/internal/pro
 import { Effect, Predicate, type Schema } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
 
+import { checkState } from "../standbys/checkState.ts"
 import { isStateOptions } from "./promiseState.ts"
 
 /** How questions are checked, and where log lines go. */
@@ -35,6 +36,7 @@ export const checkProgramOptions = <S extends Schema.Top>(
   input: OptionsInput<S> & LoggerOption,
   others: Readonly<Record<string, ObjectOption>> = {}
 ): S["Type"] => {
+  Effect.runSync(checkState(of, Reflect.get(input, "state"), ["close"]))
   const objects = { ...programOptions, ...others }
   for (const [option, value] of Object.entries(input)) {
     const [fits, expected] = objects[option] ?? []

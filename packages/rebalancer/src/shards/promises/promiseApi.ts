@@ -3,6 +3,7 @@ import { setMaxListeners } from "node:events"
 import type { RequestListener, Server } from "node:http"
 
 import { promiseWork } from "@coterie/election/internal/promiseWork"
+import { assertKnown, unknownAmong } from "@coterie/membership/internal/options"
 import { Effect, Result, type Schema } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
 
@@ -119,6 +120,8 @@ export type OwnCalls<Question, Answer, Failure, Answers> = Omit<
   "forward"
 >
 
+const callOptions = ["timeout", "signal"]
+
 /** `work` is set for a shard's own calls. It is their origin unless a running handler makes them. */
 export const promiseCalls = <Question, Answer, Failure, Answers>(
   caller: Caller,
@@ -134,7 +137,13 @@ export const promiseCalls = <Question, Answer, Failure, Answers>(
     const handler = runningHandler.getStore()
     // A timer or a socket keeps the store of the handler that made it, and may later serve any other code.
     const origin = handler === undefined || handler.origin.hasEnded ? work : handler.origin
-    const own = { timeout: options?.timeout, signal, held: handler?.held, origin }
+    const own = {
+      timeout: options?.timeout,
+      signal,
+      held: handler?.held,
+      origin,
+      unknown: unknownAmong(callOptions, options)
+    }
     if (signal === undefined) return void caller.call(key, question, own, onResult)
     const onAbort = () => abort()
     signal.addEventListener("abort", onAbort)
@@ -216,13 +225,15 @@ export const promiseShard = <Question, Answer>(
       signal,
       token: lease.token,
       check: () => Effect.runSyncWith(context)(lease.check),
-      answer: (handlers, options) =>
+      answer: (handlers, options) => {
+        assertKnown("answer", ["oneAtATime"], options)
         offer({
           kind: "call",
           handler: handlerOf(handlers, (handle) => promiseHandler(handle, () => kind.makesCalls)),
           schema,
           oneAtATime: options?.oneAtATime
-        }),
+        })
+      },
       stream: (generators) => offer({ kind: "stream", handler: handlerOf(generators, streamHandler), schema }),
       serve: (server) => offer({ kind: "connection", handler: connectionHandler(server) })
     }

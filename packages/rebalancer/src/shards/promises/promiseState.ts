@@ -4,7 +4,7 @@ import { Effect, Predicate, Result, type Schema } from "effect"
 
 import type { ShardRead, ShardReadOptions } from "../model/ShardRead.ts"
 import type { ShardState, StateQuestion } from "../model/ShardState.ts"
-import type { Reader } from "../standbys/readCopies.ts"
+import { type Reader, readOptions } from "../standbys/readCopies.ts"
 
 /** Aborted when the result is no longer wanted. */
 interface Abortable {
@@ -53,16 +53,11 @@ export interface PromiseReads<Question, Answer> {
 
 const functions = { required: ["open", "catchUp"], optional: ["fence", "read", "close"] }
 
-/**
- * Whether a value has the functions of `StateOptions`. A misspelt `fence` would lose writes, so a plain object may have
- * nothing else.
- */
+/** Whether a value has the functions of `StateOptions`. */
 export const isStateOptions = (value: unknown): boolean =>
   Predicate.isObject(value) &&
   functions.required.every((name) => Predicate.isFunction(value[name])) &&
-  functions.optional.every((name) => value[name] === undefined || Predicate.isFunction(value[name])) &&
-  (Object.getPrototypeOf(value) !== Object.prototype ||
-    Object.keys(value).every((name) => [...functions.required, ...functions.optional].includes(name)))
+  functions.optional.every((name) => value[name] === undefined || Predicate.isFunction(value[name]))
 
 /** How long `catchUp` may go on after its signal. Its state is closed only then. */
 const abortTime = "1 second"
@@ -103,6 +98,8 @@ export const promiseState = <State, Question, Answer>(
   ...(options.read && { read: options.read.bind(options) })
 })
 
+const abortableReadOptions = [...readOptions, "signal"]
+
 export const promiseReads = <Question, Answer>(
   reader: Reader,
   run: <A>(effect: Effect.Effect<A>) => Promise<A> = Effect.runPromise
@@ -110,6 +107,7 @@ export const promiseReads = <Question, Answer>(
   read: async (key, question, options) => {
     const signal = options?.signal
     const result =
+      reader.refuseUnknown(key, abortableReadOptions, options) ??
       (signal?.aborted === true ? undefined : reader.readNow(key, question, options)) ??
       (await run(Effect.result(reader.read(key, question, options, signal && untilAborted(signal)))))
     if (Result.isFailure(result)) throw result.failure

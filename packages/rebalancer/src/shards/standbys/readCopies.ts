@@ -4,6 +4,7 @@
  */
 import { stalenessMillisOf } from "@coterie/election"
 import type { NodeId } from "@coterie/membership"
+import { unknownAmong } from "@coterie/membership/internal/options"
 import { type Context, Deferred, Duration, Effect, Latch, Metric, Result, Schedule, Schema } from "effect"
 
 import { Annotated } from "../calls/Annotated.ts"
@@ -52,6 +53,8 @@ export type ReadResult = Result.Result<ShardRead<unknown>, ShardReadFailed>
 
 /** The reads that one process makes at the shards of one name. */
 export interface Reader extends Finishing {
+  /** The failure of a read that has an option besides `known`; else undefined. */
+  readonly refuseUnknown: (key: string, known: ReadonlyArray<string>, options: unknown) => ReadResult | undefined
   /** The result if this process's own copy can give it at once; else undefined. */
   readonly readNow: (key: string, question: unknown, options: ShardReadOptions | undefined) => ReadResult | undefined
   /** Reads at any copy. It fails with the code `aborted` when `aborted` returns. */
@@ -100,6 +103,10 @@ export const makeReader = Effect.fnUntraced(function* (given: ReadRoute) {
   }
 
   return {
+    refuseUnknown: (key, known, options) => {
+      const unknown = unknownAmong(known, options)
+      return unknown && resultOf(key, { code: "invalidQuestion", detail: unknown.detail })
+    },
     readNow: (key, question, options) => {
       const checked = check(key, options)
       if ("code" in checked) return resultOf(key, checked)
@@ -126,12 +133,15 @@ export const makeReader = Effect.fnUntraced(function* (given: ReadRoute) {
   } satisfies Reader
 })
 
+/** The names in `ShardReadOptions`. */
+export const readOptions = ["level", "after", "timeout"]
+
 /** The `read` of a reader. */
 export const effectRead =
   (reader: Reader): NonNullable<ShardsService["read"]> =>
   (key, question, options) => {
     const read = () => {
-      const result = reader.readNow(key, question, options)
+      const result = reader.refuseUnknown(key, readOptions, options) ?? reader.readNow(key, question, options)
       return result === undefined ? reader.read(key, question, options) : Effect.fromResult(result)
     }
     return Effect.contextWith((context: Context.Context<never>) =>

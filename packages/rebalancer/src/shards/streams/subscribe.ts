@@ -1,4 +1,5 @@
 /** The reader's end of a stream. It opens the stream again whenever its owner is lost. */
+import { unknownAmong } from "@coterie/membership/internal/options"
 import { Effect, Result, Stream } from "effect"
 
 import { Annotated } from "../calls/Annotated.ts"
@@ -26,7 +27,12 @@ export const subscribe = <Item>(
   question: unknown,
   options: SubscribeOptions = {}
 ): AsyncIterable<Item> => ({
-  [Symbol.asyncIterator]: () => new Subscription<Item>(caller, { key, question: asAsked(question), options })
+  [Symbol.asyncIterator]: () =>
+    new Subscription<Item>(refusingUnknown(caller, ["timeout", "onReopen", "signal"], options), {
+      key,
+      question: asAsked(question),
+      options
+    })
 })
 
 /**
@@ -42,14 +48,19 @@ const asAsked = (question: unknown): unknown =>
 /** The `subscribe` of a caller. */
 export const effectSubscribe =
   (caller: Caller): NonNullable<ShardsService["subscribe"]> =>
-  (key, question, { onReopen = Effect.void, timeout } = {}) =>
+  (key, question, options = {}) =>
     Stream.unwrap(
       Effect.map(Effect.context(), (context) =>
         Stream.fromAsyncIterable(
-          subscribe(inSpan(caller, callerSpanOf(context)), key, question, {
-            timeout,
-            onReopen: () => Effect.runPromiseWith(context)(onReopen)
-          }),
+          subscribe(
+            inSpan(refusingUnknown(caller, ["timeout", "onReopen"], options), callerSpanOf(context)),
+            key,
+            question,
+            {
+              timeout: options.timeout,
+              onReopen: () => Effect.runPromiseWith(context)(options.onReopen ?? Effect.void)
+            }
+          ),
           (thrown) => {
             if (thrown instanceof ShardCallFailed) return thrown
             throw thrown
@@ -63,6 +74,17 @@ const inSpan = (caller: Caller, span: CallerSpan | undefined): Caller => ({
   ...caller,
   call: (key, question, options, onResult) => caller.call(key, question, { ...options, span }, onResult)
 })
+
+/** With an unknown option, the stream fails as a call does. */
+const refusingUnknown = (caller: Caller, known: ReadonlyArray<string>, given: unknown): Caller => {
+  const unknown = unknownAmong(known, given)
+  return unknown === undefined
+    ? caller
+    : {
+        ...caller,
+        call: (key, question, options, onResult) => caller.call(key, question, { ...options, unknown }, onResult)
+      }
+}
 
 interface Request {
   readonly key: string

@@ -71,7 +71,11 @@ describe("the planner's settings", () => {
   )
 
   it("are refused if one is misspelt", () => {
-    assert.throws(() => planShards(snapshot, { maxmoves: 1 }), RangeError, /"maxmoves".*Did you mean maxMoves\?/)
+    assert.throws(
+      () => planShards(snapshot, { maxmoves: 1 }),
+      RangeError,
+      /maxmoves is not an option.*Did you mean maxMoves\?/
+    )
   })
 
   it.each([

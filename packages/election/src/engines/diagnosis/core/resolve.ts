@@ -1,4 +1,6 @@
 /** Decides which findings an operator sees, and at which level. */
+import { requireKnown } from "@coterie/membership/internal/core/unknownAmong"
+
 import type { Finding } from "../../../EngineReading.ts"
 
 /** What the resolver may know beside the findings. */
@@ -35,10 +37,9 @@ export const afterLasting = (finding: Finding, ageMillis: number): Finding => {
  * Escalates notes that have lasted long enough, merges equal findings, applies muting, and drops findings that another
  * one explains. A muted finding explains nothing.
  */
-export const resolve = (
-  all: ReadonlyArray<Finding>,
-  { ageOf = () => 0, muted = [] }: ResolveOptions = {}
-): Resolved => {
+export const resolve = (all: ReadonlyArray<Finding>, options: ResolveOptions = {}): Resolved => {
+  requireKnown("resolve", ["ageOf", "muted"], options)
+  const { ageOf = () => 0, muted = [] } = options
   const distinct = firstOfEach(
     all
       .map((finding) => (finding.level === "note" ? afterLasting(finding, ageOf(finding)) : finding))

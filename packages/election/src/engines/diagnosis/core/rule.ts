@@ -1,4 +1,6 @@
 /** A rule of the diagnosis. It holds everything about one code, from its detection to its page in the manual. */
+import { requireKnown } from "@coterie/membership/internal/core/unknownAmong"
+
 import type { Finding } from "../../../EngineReading.ts"
 import { afterLasting, findingKey } from "./resolve.ts"
 
@@ -83,14 +85,16 @@ export interface Rule<Facts> extends RuleInfo {
   readonly find: (facts: Facts) => ReadonlyArray<Finding>
 }
 
+const ruleFields =
+  "code level lasts impairs blocksRejoin atStop isWaivable explains explainsAll page detect summary remedy command".split(
+    " "
+  )
+
 /** Declares a rule. Annotate the parameter of `detect`, and the other functions get their types from it. */
-export const rule = <Facts, Case extends Detection>({
-  command,
-  detect,
-  remedy,
-  summary,
-  ...info
-}: RuleDeclaration<Facts, Case>): Rule<Facts> => {
+export const rule = <Facts, Case extends Detection>(declared: RuleDeclaration<Facts, Case>): Rule<Facts> => {
+  requireKnown("rule", ruleFields, declared)
+  requireKnown("rule", ["meaning", "seen", "remedy"], declared.page, "page.")
+  const { command, detect, remedy, summary, ...info } = declared
   const findingOf = (found: Case, facts: Facts): Finding => {
     const lasts = found.lasts ?? info.lasts ?? 0
     const level = found.level ?? info.level

@@ -8,8 +8,8 @@
  * (`handshake_first`) are not supported.
  */
 import { ConsensusGroups, type StepDownOptions, UnknownGroup } from "@coterie/election"
-import { during, type Reason, within, withStatuses } from "@coterie/election/driver"
-import { checkOptions } from "@coterie/membership/internal/options"
+import { during, type Reason, withCheckedOptions, within, withStatuses } from "@coterie/election/driver"
+import { checkOptions, refuseUnknown } from "@coterie/membership/internal/options"
 import { Effect, identity, Layer } from "effect"
 
 import { obeysTarget } from "./core/natsAnswers.ts"
@@ -38,7 +38,11 @@ export const layerNats = (
 ): Layer.Layer<ConsensusGroups> =>
   Layer.effect(
     ConsensusGroups,
-    Effect.flatMap(checkOptions("engine/nats", NatsOptions, options), (checked) => makeGroups(checked, hooks))
+    refuseUnknown("engine/nats", ["onRequest"], hooks).pipe(
+      Effect.andThen(checkOptions("engine/nats", NatsOptions, options)),
+      Effect.flatMap((checked) => makeGroups(checked, hooks)),
+      Effect.map(withCheckedOptions)
+    )
   )
 
 /** Names that an error lists at most. */

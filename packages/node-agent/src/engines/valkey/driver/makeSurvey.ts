@@ -1,5 +1,6 @@
 /** Reads a cluster for its health: every server is asked, and one that is silent is a fact like any other. */
 import { monotonicMillis } from "@coterie/membership"
+import { refuseUnknown } from "@coterie/membership/internal/options"
 import { Duration, Effect } from "effect"
 
 import { askConfig } from "./askConfig.ts"
@@ -32,7 +33,9 @@ export const makeSurvey = (
   zones = new Map<string, string | undefined>()
 ): ValkeySurvey["Service"] => ({
   showsAgents: (addresses) => showsAgents(send, addresses),
-  take: Effect.fnUntraced(function* (timeout, { countsKeys = false } = {}) {
+  take: Effect.fnUntraced(function* (timeout, wanted = {}) {
+    yield* refuseUnknown("ValkeySurvey.take", ["countsKeys"], wanted)
+    const { countsKeys = false } = wanted
     const deadline = (yield* monotonicMillis) + Duration.toMillis(timeout)
     const detail = `no answer within ${Duration.format(timeout)}`
     const inTime = <A, E>(effect: Effect.Effect<A, E>, late: () => E) =>

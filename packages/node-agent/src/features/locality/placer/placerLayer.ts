@@ -11,6 +11,7 @@ import {
   SwimRttProbe,
   TcpConnectProbe
 } from "@coterie/locality"
+import { adjustableOptions } from "@coterie/locality/internal/core/adjustableOptions"
 import { placeOf } from "@coterie/locality/internal/core/engineReading"
 import { Membership, type PeerCalls } from "@coterie/membership"
 import { Context, Duration, Effect, Layer, Stream, Struct } from "effect"
@@ -76,7 +77,9 @@ const followReloads = Effect.fnUntraced(function* (locality: LeaderLocality["Ser
   yield* onReload((next: LocalityConfig, changed) =>
     Effect.succeed(
       changed.some((key) => key.startsWith("locality."))
-        ? Effect.andThen(locality.reconfigure(optionsOf(next, parts)), () => watchPasses(health, locality))
+        ? Effect.andThen(locality.reconfigure(Struct.pick(optionsOf(next, parts), adjustableOptions)), () =>
+            watchPasses(health, locality)
+          )
         : Effect.void
     )
   )

@@ -2,6 +2,8 @@
  * This planner of leaders remembers earlier rounds. It ignores noise in the write rates, and leaves recently moved
  * leaders alone.
  */
+import { requireKnown } from "@coterie/membership/internal/core/unknownAmong"
+
 import { makeSteadiness, renumberReadings, type Steadiness, takeReading } from "../loads/steadiness.ts"
 import { makeLayout } from "../model/layout.ts"
 import type { LeaderPlan, LeaderReading, LeaderSettings } from "./groups.ts"
@@ -23,6 +25,7 @@ interface LeaderMemory {
  * regular intervals, such as 30 s. It returns which node should lead each group.
  */
 export const makeLeaderPlanner = (settings: LeaderSettings): ((reading: LeaderReading) => LeaderPlan) => {
+  requireKnown("makeLeaderPlanner", ["maxDetour"], settings)
   let memory: LeaderMemory = {
     steadiness: makeSteadiness(0, 1),
     reading: { nodes: [], groups: [] },

@@ -1,4 +1,6 @@
 /** The settings say when the planner acts, how even it makes the load, and how much work it may do. */
+import { requireKnown } from "@coterie/membership/internal/core/unknownAmong"
+
 import { show } from "./shapes.ts"
 
 /** Settings of the planner; ratios are relative to a node's fair share. */
@@ -56,7 +58,11 @@ const requirements: ReadonlyArray<readonly [keyof PlannerSettings, (value: numbe
 ]
 
 /** A setting that is `undefined` has its default. Throws a `RangeError` for one that is not valid. */
-export const withDefaults = (changes: Partial<PlannerSettings> | undefined): PlannerSettings => {
+export const withDefaults = (
+  changes: Partial<PlannerSettings> | undefined,
+  others: ReadonlyArray<string> = []
+): PlannerSettings => {
+  requireKnown("the planner", [...Object.keys(defaultSettings), "maxMoves", ...others], changes)
   const given = Object.entries<unknown>(changes ?? {}).filter(([, value]) => value !== undefined && value !== null)
   const settings: PlannerSettings = { ...defaultSettings, ...Object.fromEntries(given) }
   for (const [name, isValid, expected] of requirements) {

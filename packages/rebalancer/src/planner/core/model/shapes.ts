@@ -3,6 +3,7 @@
  * without types.
  */
 import { nearestWord } from "@coterie/membership/internal/core/nearestWord"
+import { unknownAmong } from "@coterie/membership/internal/core/unknownAmong"
 
 type Fields = Readonly<Record<string, unknown>>
 type Fault = string | undefined
@@ -91,7 +92,7 @@ export const findInputFault = (input: unknown): Fault => {
   if (!isObject(input)) return wrong("the input", input, whole)
   const width = isList(input["dimensions"]) ? input["dimensions"].length : 0
   return (
-    findUnknownField(input) ??
+    findUnknownField(input, "the input", inputFields) ??
     findSharedFault(input) ??
     findStrayAmount(input["amounts"], input["dimensions"]) ??
     findEntryFault("shards", input["shards"], '{ replicas: ["a"], load: [5] }', (shard, id) =>
@@ -117,6 +118,8 @@ const entryFields = {
   pending: ["shard", "from", "to"]
 }
 const inputFields = ["dimensions", ...Object.keys(entryFields), "resting", "amounts", "prefersRuns"]
+const snapshotFields = [...inputFields, "without", "failed", "backoff", "movesAtOnce", "isTentative"]
+const columns = ["count", "copies", "replicas", "load", "followerLoad", "size", "names", "wanted"]
 
 /** What inventories call our fields. */
 const synonyms = {
@@ -127,9 +130,9 @@ const synonyms = {
 }
 
 /** A plan that ignored `status` would use a dead node. */
-const findUnknownField = (input: Fields): Fault => {
-  const stray = findStray(input, inputFields)
-  if (stray !== undefined) return `the input ${stray}`
+const findUnknownField = (input: Fields, what: string, fields: ReadonlyArray<string>): Fault => {
+  const stray = findStray(input, fields)
+  if (stray !== undefined) return `${what} ${stray}`
   for (const [name, known] of Object.entries(entryFields)) {
     const list = input[name]
     if (!isList(list)) continue
@@ -142,17 +145,14 @@ const findUnknownField = (input: Fields): Fault => {
 }
 
 /** Names the first field that is not known. The sentence lacks its subject. */
-export const findStray = (entry: unknown, known: ReadonlyArray<string>): Fault => {
-  if (!isObject(entry)) return undefined
-  for (const name in entry) {
-    if (known.includes(name) || entry[name] === undefined) continue
-    const nearest =
-      nearestWord(name, known) ??
-      Object.entries(synonyms).find(([field, other]) => known.includes(field) && other.test(name))?.[0]
-    const hint = nearest === undefined ? "" : `. Did you mean ${nearest}?`
-    return `has the unknown field ${show(name)}: it may have ${known.join(", ")}${hint}`
-  }
-  return undefined
+const findStray = (entry: unknown, known: ReadonlyArray<string>): Fault => {
+  const name = unknownAmong(known, entry)?.option
+  if (name === undefined) return undefined
+  const nearest =
+    nearestWord(name, known) ??
+    Object.entries(synonyms).find(([field, other]) => known.includes(field) && other.test(name))?.[0]
+  const hint = nearest === undefined ? "" : `. Did you mean ${nearest}?`
+  return `has the unknown field ${show(name)}: it may have ${known.join(", ")}${hint}`
 }
 
 /** Without any load in one of the dimensions, no node could give or take a shard. */
@@ -182,7 +182,12 @@ const findShardShapeFault = (shard: Fields, id: number, width: number): Fault =>
 /** The same for a snapshot. */
 export const findShapeFault = (snapshot: unknown): Fault => {
   if (!isObject(snapshot)) return wrong("the snapshot", snapshot, whole)
-  const { shards } = snapshot
+  const { backoff, shards } = snapshot
+  const stray =
+    findUnknownField(snapshot, "the snapshot", snapshotFields) ??
+    unknownAmong(columns, shards, "shards.")?.detail ??
+    unknownAmong(["nodes", "shards"], backoff, "backoff.")?.detail
+  if (stray !== undefined) return stray
   if (!isObject(shards) || !ArrayBuffer.isView(shards["replicas"]) || !isList(shards["load"]))
     return "shards must be columns of typed arrays: build the snapshot with makeSnapshot, or read it with readReplay"
   return findSharedFault(snapshot)

@@ -1,4 +1,6 @@
 /** Builds hypothetical snapshots for what-if plans. */
+import { requireKnown } from "@coterie/membership/internal/core/unknownAmong"
+
 import type { ClusterSnapshot, SnapshotNode } from "./snapshot.ts"
 
 /** The changes that `whatIf` applies to a snapshot. */
@@ -12,7 +14,9 @@ export interface ClusterEdit {
 }
 
 /** Returns the snapshot with the changes applied; plan from it with `planShards`. Unknown ids are ignored. */
-export const whatIf = (snapshot: ClusterSnapshot, { add = 0, drain = [], lose = [] }: ClusterEdit): ClusterSnapshot => {
+export const whatIf = (snapshot: ClusterSnapshot, edit: ClusterEdit): ClusterSnapshot => {
+  requireKnown("whatIf", ["add", "drain", "lose"], edit)
+  const { add = 0, drain = [], lose = [] } = edit
   const changed = snapshot.nodes.map((node): SnapshotNode => {
     if (lose.includes(node.id)) return Object.assign({}, node, { condition: "dead" })
     return drain.includes(node.id) ? Object.assign({}, node, { condition: "draining" }) : node

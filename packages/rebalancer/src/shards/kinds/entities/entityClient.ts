@@ -1,7 +1,7 @@
 /** The caller's side of a kind with `rpcs`. */
-import { type Context, type Effect, Stream } from "effect"
+import { type Context, type Effect, Predicate, Stream } from "effect"
 
-import type { NamedCall } from "../../calls/spans.ts"
+import { type NamedCall, spanName } from "../../calls/spans.ts"
 import type { ShardStreamOptions } from "../../model/ShardQuestion.ts"
 import type { ShardCallOptions } from "../../model/ShardsService.ts"
 import type { ShardsService } from "../../model/ShardsService.ts"
@@ -20,8 +20,8 @@ interface Invoke<R = never> {
 const invokeAt = (shards: ShardsService): Invoke => ({
   call: (method, key, request, options) => {
     const named: NamedCall = {
-      timeout: options?.timeout,
-      spanName: method.isTraced.client && `${shards.name}.${method.name}`
+      ...options,
+      [spanName]: method.isTraced.client && `${shards.name}.${method.name}`
     }
     return callWith(shards, method, { key, request, options: named })
   },
@@ -35,7 +35,13 @@ const entityClient =
     for (const method of methods)
       client[method.name] = method.isStream
         ? (payload, options) => invoke.subscribe(method, key, payload, options)
-        : (payload) => invoke.call(method, key, payload, callOptions)
+        : (payload, options) =>
+            invoke.call(
+              method,
+              key,
+              payload,
+              Predicate.isObject(options) ? { ...callOptions, ...options } : callOptions
+            )
     return client
   }
 
