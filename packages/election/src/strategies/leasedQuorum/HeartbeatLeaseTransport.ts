@@ -65,6 +65,8 @@ const Messages = Schema.Array(
       ...claiming,
       wasBlank: Schema.optionalKey(Schema.Boolean),
       doubtsList: Schema.optionalKey(Schema.Boolean),
+      votesAsBefore: Schema.optionalKey(Schema.Boolean),
+      lastVote: Schema.optionalKey(Schema.Union([Schema.Literal(""), ElectionConfig])),
       earlierLeaseMillis: Schema.optionalKey(millis),
       lastingMillis,
       waitsFor: Schema.optionalKey(NodeId),

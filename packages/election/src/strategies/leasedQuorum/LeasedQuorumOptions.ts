@@ -1,17 +1,11 @@
-/**
- * Options of `LeasedQuorumElection`. All nodes of a cluster must use the same ones, and nodes with different leases
- * reject each other.
- */
+/** Options of `LeasedQuorumElection`, and the timing that follows from them. */
 import { duration, OptionInvalid, Time, wrongOption } from "@coterie/membership/internal/options"
 import { Duration, Effect, Schema } from "effect"
 
 import { drift, guardMillisOf, leaseProblem } from "../lease/leaseOptionFields.ts"
 import type { LeasedQuorumTiming } from "./core/leasedQuorumState.ts"
 
-/**
- * Options of `LeasedQuorumElection`. Give every node the same options. Nodes with different leases don't vote for each
- * other.
- */
+/** Options of `LeasedQuorumElection`. Give every node the same options. They may differ during a rolling deploy. */
 export const LeasedQuorumOptions = Schema.Struct({
   /** How long a vote is valid: 500 ms to 1 day, and longer than the heartbeat interval plus `guard`. Default 4 s. */
   lease: duration(4000),

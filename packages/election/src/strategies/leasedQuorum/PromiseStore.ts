@@ -58,5 +58,7 @@ export const StoredSettings = Schema.Struct({
   voters: Schema.Array(Schema.String),
   leaseMillis: Schema.Finite,
   listVersion: Schema.Int,
-  lastingMillis: Schema.optional(Schema.Finite)
+  lastingMillis: Schema.optional(Schema.Finite),
+  waitMillis: Schema.optional(Schema.Finite),
+  stoppedAmong: Schema.optional(Schema.Array(Schema.String))
 })

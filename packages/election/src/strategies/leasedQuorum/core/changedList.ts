@@ -15,7 +15,7 @@ import type { ListDoubt } from "./leaseAcceptor.ts"
 import type { LeasedQuorumState } from "./leasedQuorumState.ts"
 import type { LeaseMessage, LeaseSettings } from "./leaseMessages.ts"
 
-const isSameList = (one: ReadonlyArray<string>, other: ReadonlyArray<string>): boolean =>
+export const isSameList = (one: ReadonlyArray<string>, other: ReadonlyArray<string>): boolean =>
   one.length === other.length && one.every((id) => other.includes(id))
 
 /** Notes the doubt of a voter that starts. Lists with a version change by the rules of `voterList.ts` instead. */

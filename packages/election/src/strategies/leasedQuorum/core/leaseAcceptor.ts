@@ -70,7 +70,12 @@ export const startAcceptor = (
   promised,
   grant: undefined,
   reserve: undefined,
-  bootUntilMillis: nowMillis + outlastMillis(Math.max(timing.leaseMillis, voted?.leaseMillis ?? 0), timing),
+  bootUntilMillis:
+    nowMillis +
+    Math.max(
+      outlastMillis(timing.leaseMillis, timing),
+      voted?.waitMillis ?? outlastMillis(voted?.leaseMillis ?? 0, timing)
+    ),
   earlierLeaseMillis: voted !== undefined && voted.leaseMillis > timing.leaseMillis ? voted.leaseMillis : undefined,
   startedBlank: promised === 0,
   isUnsure: promised === 0,

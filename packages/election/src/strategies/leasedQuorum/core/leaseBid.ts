@@ -90,6 +90,7 @@ export const vote = (
     ...state,
     acceptor,
     hasVoted: state.hasVoted || verdict === "granted",
+    earlier: verdict === "granted" ? undefined : state.earlier,
     highestEpoch: Math.max(state.highestEpoch, acceptor.promised),
     // A higher promise is saved before this step takes effect, so saving works again.
     cannotSave: state.cannotSave && acceptor.promised === state.acceptor.promised
@@ -119,9 +120,10 @@ export const withLasting = (
 export const persisted = (before: LeasedQuorumState, after: LeasedQuorumState): ReadonlyArray<LeasedQuorumEffect> => {
   const { lastingMillis, promised } = after.acceptor
   const isSame = promised === before.acceptor.promised && lastingMillis === before.acceptor.lastingMillis
-  if (isSame && after.hasVoted === before.hasVoted) return nothing
-  const { listVersion, members: voters, timing } = after
-  return [{ _tag: "Persist", promised, voted: { voters, leaseMillis: timing.leaseMillis, listVersion, lastingMillis } }]
+  if (isSame && after.hasVoted === before.hasVoted && after.earlier === before.earlier) return nothing
+  const { earlier, listVersion, members: voters, timing } = after
+  const settings = earlier ?? { voters, leaseMillis: timing.leaseMillis, listVersion }
+  return [{ _tag: "Persist", promised, voted: { ...settings, lastingMillis } }]
 }
 
 /** Records a granted vote. If an acceptor has granted several requests, the newest counts. */

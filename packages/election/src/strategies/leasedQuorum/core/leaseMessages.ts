@@ -89,6 +89,10 @@ export type LeaseAnswer = Claiming & {
   readonly wasBlank?: boolean
   /** The acceptor has a `listDoubt`. */
   readonly doubtsList?: boolean
+  /** The acceptor has other settings, but still votes under the asker's. */
+  readonly votesAsBefore?: boolean
+  /** Until this process has voted under its own settings: the `configOf` its last vote, or empty without a promise. */
+  readonly lastVote?: string
   /** The acceptor's `earlierLeaseMillis`. */
   readonly earlierLeaseMillis?: number
   /** The acceptor's `lastingMillis`, if it knows one. */

@@ -17,6 +17,7 @@ export const preferredTo = (state: LeasedQuorumState, id: string, nowMillis: num
     (member) =>
       member !== id &&
       member !== last &&
+      !state.others.has(member) &&
       (comesLast || (isWilling(state, member, nowMillis) && (!ready || member < id)))
   )
 }
@@ -74,7 +75,12 @@ const lastHolder = ({ acceptor: { grant }, contacts }: LeasedQuorumState): strin
  * leader's epoch does not respond to its renewals.
  */
 export const isWilling = (state: LeasedQuorumState, id: string, nowMillis: number): boolean => {
-  if (id === state.self) return !state.cannotSave && !state.standsAside && nowMillis >= state.unwillingUntilMillis
+  if (id === state.self)
+    return (
+      !state.cannotSave &&
+      !state.standsAside &&
+      nowMillis >= Math.max(state.unwillingUntilMillis, state.unlistedUntilMillis)
+    )
   const { answeredAtMillis = nowMillis, willing = true } = state.peers.get(id) ?? {}
   return willing && (state.role._tag !== "Holder" || nowMillis - answeredAtMillis < state.timing.deadAfterMillis)
 }

@@ -7,8 +7,16 @@
  * is the fencing token.
  */
 import { hearConfig } from "../../../leadership/core/otherConfigs.ts"
-import { hearWhileBlank, withAwaited } from "./blankVoter.ts"
+import { hearWhileBlank, learnEarlier, withAwaited } from "./blankVoter.ts"
 import { doubtList, hearWhileInDoubt, withDoubt } from "./changedList.ts"
+import {
+  lastVoteOf,
+  mayVoteElsewhere,
+  saveWait,
+  standBackIfUnlisted,
+  voteAsBefore,
+  votesAsBefore
+} from "./earlierSettings.ts"
 import { predecessorLeftMillis, rivalOf, sameRuns, twoRuns, votes } from "./incarnations.ts"
 import {
   acceptRelease,
@@ -86,6 +94,7 @@ export const startLeasedQuorum = (options: {
     awaited: [],
     heardWhileBlank: new Map(),
     hasVoted: false,
+    earlier: options.voted,
     lastingMillis: 0,
     lastingAt: { epoch: 0, voters: new Map() },
     epochMin: 0,
@@ -95,6 +104,7 @@ export const startLeasedQuorum = (options: {
     backOffUntilMillis: options.nowMillis,
     lateBids: 0,
     unwillingUntilMillis: options.nowMillis,
+    unlistedUntilMillis: options.nowMillis,
     standsAside: false,
     cannotSave: false
   }
@@ -125,7 +135,7 @@ const react = (state: LeasedQuorumState, event: LeasedQuorumEvent): Step => {
     case "Poll":
       return poll(state, event.nowMillis, event.random)
     case "Beat":
-      return state.role._tag === "Holder" ? renew(state, state.role, event.nowMillis) : query(state, event.nowMillis)
+      return beat(state, event.nowMillis)
     case "Received":
       return received(state, event.from, event.message, event.nowMillis)
     case "ConfigHeard":
@@ -154,6 +164,13 @@ const react = (state: LeasedQuorumState, event: LeasedQuorumEvent): Step => {
   }
 }
 
+const beat = (state: LeasedQuorumState, nowMillis: number): Step => {
+  if (state.role._tag === "Holder") return renew(state, state.role, nowMillis)
+  const [saving, saved] = saveWait(state, nowMillis)
+  const [next, queries] = query(saving, nowMillis)
+  return [next, [...saved, ...queries]]
+}
+
 /**
  * No election gets this far ahead of a member: such an epoch comes from a damaged disk or an invention. Whoever took it
  * over would soon have no higher one left to bid for.
@@ -176,7 +193,11 @@ const received = (before: LeasedQuorumState, from: string, message: LeaseMessage
       ? [before, nothing]
       : configHeard(before, { config: configOf(told.voters, told, told.listVersion), from, nowMillis })
   const [claimed, news] = meetClaim(heard, from, message, nowMillis)
-  const informed = isMember ? hearWhileInDoubt(claimed, from, message) : claimed
+  const taught =
+    isMember && message._tag === "Answer"
+      ? standBackIfUnlisted(learnEarlier(claimed, message), message, nowMillis)
+      : claimed
+  const informed = isMember ? hearWhileInDoubt(taught, from, message) : taught
   const agrees =
     message._tag === "Request"
       ? message.config === before.config
@@ -327,13 +348,15 @@ const onRequest = (
   const [state, news] = configHeard(before, { config: message.config, from, nowMillis })
   let next = state
   let verdict: LeaseAnswer["verdict"] = null
-  if (message.config !== state.config) verdict = "config"
+  const earlier = votesAsBefore(state, message.config, nowMillis) ? state.earlier : undefined
+  if (message.config !== state.config && (earlier === undefined || message.kind === "query")) verdict = "config"
   else if (message.kind !== "query") {
     if (!counts) verdict = "held"
     // As after a restart: what this process would lend, another with its id may have lent already.
     else if (isYounger(state, nowMillis)) verdict = "booting"
-    else if (waitsForOtherLeader(state, from, message, nowMillis)) verdict = "booting"
+    else if (earlier === undefined && waitsForOtherLeader(state, from, message, nowMillis)) verdict = "booting"
     else if (message.kind === "bid" && message.epoch <= state.spentEpoch) verdict = "stale"
+    else if (earlier !== undefined) [next, verdict] = voteAsBefore(state, earlier, { from, message, nowMillis })
     else if (message.kind === "bid" && isDeferred(state, from, nowMillis)) verdict = "deferred"
     else [next, verdict] = vote(state, from, message, nowMillis)
   }
@@ -375,9 +398,12 @@ const answerTo = (
   const rival = rivalOf(process, run, timing)
   const rivalMillis = predecessorLeftMillis(process, run, nowMillis, timing)
   const yields = yieldsVote(state, nowMillis)
-  const waitsFor = awaitedClaim(state, nowMillis)?.holder
-  const mayVote = !yields && waitsFor === undefined && !isBooting(state.acceptor, nowMillis)
+  const isAsBefore = votesAsBefore(state, asked.config, nowMillis)
+  const waitsFor = isAsBefore ? undefined : awaitedClaim(state, nowMillis)?.holder
+  const mayVote = !isAsBefore && !yields && waitsFor === undefined && !isBooting(state.acceptor, nowMillis)
+  const hasWaited = verdict === "granted" || nowMillis >= state.acceptor.bootUntilMillis
   const { earlierLeaseMillis, isUnsure, lastingMillis, listDoubt, promised } = state.acceptor
+  const lastVote = lastVoteOf(state)
   const answer: LeaseAnswer = {
     _tag: "Answer",
     kind: asked.kind,
@@ -385,7 +411,7 @@ const answerTo = (
     sentAtMillis: asked.sentAtMillis,
     verdict,
     // Another blank voter would take a spent epoch for a promise.
-    promised: isUnsure ? 0 : Math.max(promised, state.spentEpoch),
+    promised: isUnsure || mayVoteElsewhere(state, asked) ? 0 : Math.max(promised, state.spentEpoch),
     grant: reportGrant(state.acceptor, nowMillis),
     seesQuorum: mayVote && seesQuorum(state, nowMillis),
     willing: isWilling(state, state.self, nowMillis),
@@ -397,6 +423,8 @@ const answerTo = (
     ...(yields ? { yields } : {}),
     ...(state.heardWhileBlank.get(from) === asked.run && asked.kind === "query" && { wasBlank: true }),
     ...(listDoubt !== undefined && { doubtsList: true }),
+    ...(lastVote !== undefined && { lastVote }),
+    ...(isAsBefore && hasWaited && { votesAsBefore: true }),
     ...(earlierLeaseMillis !== undefined && { earlierLeaseMillis }),
     ...(verdict === "granted" && lastingMillis !== undefined && { lastingMillis })
   }
@@ -430,6 +458,8 @@ const onAnswer = (state: LeasedQuorumState, from: string, answer: LeaseAnswer, n
       seesQuorum: answer.seesQuorum,
       willing: answer.willing,
       withholds: withholdsVote(answer),
+      votesAsBefore: answer.votesAsBefore === true,
+      lastVote: answer.lastVote,
       waitsFor: answer.waitsFor,
       rival: toldRival(state, from, answer, nowMillis)
     })

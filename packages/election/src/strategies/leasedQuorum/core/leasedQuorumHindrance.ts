@@ -45,6 +45,7 @@ const ownHindrance = (state: LeasedQuorumState, nowMillis: number) => {
     )
   if (state.cannotSave) return because("unwilling", "cannot save a promise, so it grants no vote")
   if (state.standsAside) return because("unwilling", "stands aside while another member can lead")
+  if (nowMillis < state.unlistedUntilMillis) return because("unwilling", "stands aside while a member's list omits it")
   const leftMillis = state.unwillingUntilMillis - nowMillis
   return leftMillis > 0 ? standsBack(leftMillis) : undefined
 }

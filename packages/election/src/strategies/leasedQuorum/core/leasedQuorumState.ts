@@ -9,7 +9,7 @@ import {
 } from "../../../leadership/core/otherConfigs.ts"
 import type { MemberRun, RunTiming } from "./incarnations.ts"
 import { activeGrant, type LeaseAcceptor, type LeaseTiming } from "./leaseAcceptor.ts"
-import type { GrantReport, LeaseMessage, LeaseSettings } from "./leaseMessages.ts"
+import type { GrantReport, LeaseAnswer, LeaseMessage, LeaseSettings } from "./leaseMessages.ts"
 import type { VotedUnder } from "./votedUnder.ts"
 
 /** Timing of a leased quorum; every member must use the same. */
@@ -77,6 +77,9 @@ export interface PeerReport {
   readonly willing: boolean
   /** It would refuse a bid of this node though its vote is not lent: see `withholdsVote`. */
   readonly withholds: boolean
+  /** It has other settings, but still votes under ours. */
+  readonly votesAsBefore: boolean
+  readonly lastVote: LeaseAnswer["lastVote"]
   /** The node with other settings for which the peer is waiting. */
   readonly waitsFor: string | undefined
   /**
@@ -132,6 +135,8 @@ export interface LeasedQuorumState {
   readonly heardWhileBlank: ReadonlyMap<string, string>
   /** Whether the disk has this process's settings. */
   readonly hasVoted: boolean
+  /** Until then, the settings of this node's last vote, if it knows them. See `earlierSettings.ts`. */
+  readonly earlier: Omit<VotedUnder, "lastingMillis" | "stoppedAmong"> | undefined
   /** While this node leads: how long the leases that it gives out may last; 0 while it gives out none. */
   readonly lastingMillis: number
   /** Each voter's `lastingMillis`, as it came with its vote for `epoch`. */
@@ -155,6 +160,8 @@ export interface LeasedQuorumState {
   readonly lateBids: number
   /** After stepping down, every willing member comes first until this moment. */
   readonly unwillingUntilMillis: number
+  /** Likewise, because a member's list omits this node. */
+  readonly unlistedUntilMillis: number
   /** This node is to lead only while no other member can: every willing member comes first until it says otherwise. */
   readonly standsAside: boolean
   /** The last promise could not be saved; until one is, every willing member comes first likewise. */
@@ -295,14 +302,15 @@ export const continuedEpoch =
     role._tag === "Holder" && role.epoch === epoch && role.sinceEpoch < epoch ? role.sinceEpoch : undefined
 
 /**
- * Members heard of lately, self included, sorted; without those that have another configuration, as they share no votes
- * with this node.
+ * Members heard of lately, self included, sorted. One with another configuration counts only while it votes under this
+ * node's.
  */
 export const liveMembers = (state: LeasedQuorumState, nowMillis: number): ReadonlyArray<string> =>
   state.members.filter(
     (id) =>
       id === state.self ||
-      (!state.others.has(id) && isLive(state.contacts.get(id), nowMillis, state.timing.deadAfterMillis))
+      ((!state.others.has(id) || state.peers.get(id)?.votesAsBefore === true) &&
+        isLive(state.contacts.get(id), nowMillis, state.timing.deadAfterMillis))
   )
 
 /** Whether a majority of the members is alive as this node sees it. */

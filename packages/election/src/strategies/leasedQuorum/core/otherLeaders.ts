@@ -67,10 +67,13 @@ export const isOutranked = (state: LeasedQuorumState, nowMillis: number): boolea
       established && nowMillis < untilMillis && outranks(settings, settingsOf(state))
   )
 
-/** Whether a live member with clashing settings has yet to respond to the bid. Its response is always a refusal. */
-export const awaitsResponse = (state: LeasedQuorumState, { refusedBy }: Bid, nowMillis: number): boolean =>
+/** Whether a live member with clashing settings has yet to respond to the bid. */
+export const awaitsResponse = (state: LeasedQuorumState, { refusedBy, votes }: Bid, nowMillis: number): boolean =>
   state.clashing.some(
-    (id) => !refusedBy.includes(id) && isLive(state.contacts.get(id), nowMillis, state.timing.deadAfterMillis)
+    (id) =>
+      !refusedBy.includes(id) &&
+      !votes.has(id) &&
+      isLive(state.contacts.get(id), nowMillis, state.timing.deadAfterMillis)
   )
 
 /**
@@ -83,7 +86,8 @@ export const withClaim = (
   nowMillis: number
 ): LeasedQuorumEffect => {
   if (effect._tag !== "Send" || effect.message._tag === "Release" || agrees(state, effect.to, nowMillis)) return effect
-  const claim = ownClaim(state, nowMillis)
+  // A vote under earlier settings is no claim under these.
+  const claim = state.earlier === undefined ? ownClaim(state, nowMillis) : null
   const settings = settingsOf(state)
   return { ...effect, message: { ...effect.message, settings, ...(claim === null ? {} : { claim }) } }
 }

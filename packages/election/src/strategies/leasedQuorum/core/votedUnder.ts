@@ -6,6 +6,10 @@ import type { LeaseSettings } from "./leaseMessages.ts"
 export interface VotedUnder extends LeaseSettings {
   /** How long the leases that leaders have given out may last, in ms. Absent if that is unknown. */
   readonly lastingMillis?: number | undefined
+  /** How much longer the last vote may be valid, in ms, if the node has waited out a part of it. */
+  readonly waitMillis?: number | undefined
+  /** The `StopRecord`, if the process stopped in order. */
+  readonly stoppedAmong?: ReadonlyArray<string> | undefined
 }
 
 /**

@@ -17,7 +17,7 @@ const folder = new URL("../../../testdata/leased/", import.meta.url)
  * start a lease=30000 list=2     with another lease, or version of the list
  * crash a
  * strip a                    leaves only the promise on its disk
- * wipe a                     starts a without its disk, as a node that cannot tell whether it has voted before
+ * wipe a [members=a,b]       starts a without its disk, as a node that cannot tell whether it has voted before
  * cut a->b / heal a->b       loses what a sends to b from now on
  * wait 100                   lets time pass in which nothing happens
  * run 5000                   lets time pass with polls every 100 ms and beats every second, messages arriving at once
@@ -85,10 +85,10 @@ const interpreter = () => {
         world.start(id, members, { leaseMillis, listVersion })
     },
     crash: (ids) => ids.forEach((id) => world.crash(id)),
-    wipe: (ids) => {
-      for (const id of ids) {
+    wipe: (words) => {
+      for (const id of words.filter((word) => !word.includes("="))) {
         world.wipe(id)
-        world.start(id, undefined, { isUnsure: true })
+        world.start(id, option(words, "members")?.split(","), { isUnsure: true })
       }
     },
     strip: (ids) => ids.forEach((id) => world.strip(id)),
