@@ -7,7 +7,7 @@
 import type { NodeId } from "@coterie/membership"
 import { Context, type Duration, type Effect, Schema, type Scope, type Stream } from "effect"
 
-import type { LeaderLease, LeadershipLost } from "./leadership/LeaderLease.ts"
+import type { LeaderLease, LeadershipLost, StopRecord } from "./leadership/LeaderLease.ts"
 import type { LeadershipExplanation } from "./leadership/LeadershipExplanation.ts"
 import type { ShardCounts } from "./leadership/ShardCounts.ts"
 
@@ -122,6 +122,8 @@ export class Election extends Context.Service<
     readonly survivesRestarts?: boolean | undefined
     /** Where kinds of shards store their numbers. Without it, a wrong number is refused only while other processes run. */
     readonly shardCounts?: ShardCounts | undefined
+    /** Lets shards start without a wait after all voters have stopped in order. Undefined on a node without a vote. */
+    readonly stopRecord?: StopRecord | undefined
     /**
      * After `true`, this node leads only if no other member can, until it passes `false`. A draining node uses this. A
      * leader first hands over, as it would to a smaller id. Without this method, the strategy decides how long a node

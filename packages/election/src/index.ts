@@ -97,7 +97,13 @@ export { leaseNowMillis, leaseTimeReader, SuspendClock } from "./leadership/Susp
 export { SqlitePromiseStore } from "./strategies/leasedQuorum/SqlitePromiseStore.ts"
 export { ChangingVoters, type ListedVoters } from "./leadership/ChangingVoters.ts"
 export { Election, type Leadership, NotLeading, type Quorum, TransferRefused } from "./Election.ts"
-export { type EarlierGrants, type Grants, LeaderLease, LeadershipLost } from "./leadership/LeaderLease.ts"
+export {
+  type EarlierGrants,
+  type Grants,
+  LeaderLease,
+  LeadershipLost,
+  type StopRecord
+} from "./leadership/LeaderLease.ts"
 export {
   InMemoryGroups,
   type InMemoryGroupsOptions,

@@ -27,6 +27,11 @@ export interface EarlierGrants {
   readonly lasting: Duration.Duration
   /** False if a leader may have given out leases without a record. */
   readonly isComplete: boolean
+  /**
+   * The record says that all leases have ended, but is old enough to come from a backup. A leader that the store has
+   * forgotten may then still be giving out leases. Undefined counts as false.
+   */
+  readonly mayBeRestored?: boolean | undefined
 }
 
 /** For a leader that gives out leases of its own, which may outlast its term, as a coordinator of shards does. */
@@ -35,6 +40,19 @@ export interface Grants {
   readonly earlier: Effect.Effect<EarlierGrants, LeadershipLost>
   /** Tells later leaders how long all running leases may last. Returns once every later leader will know. */
   record(smallTerm: number, lasting: Duration.Duration): Effect.Effect<void, LeadershipLost>
+}
+
+/**
+ * What a process that has stopped in order tells the next process of its node: it holds no lease of a leader, and only
+ * the named nodes may hold one because of it.
+ */
+export interface StopRecord {
+  /** Reads the record of the previous process, and erases it. Undefined if there is none. */
+  readonly take: Effect.Effect<ReadonlyArray<string> | undefined>
+  /** The nodes that may have led with a vote of this process. */
+  readonly voters: Effect.Effect<ReadonlyArray<string>>
+  /** Stores the record, with `voters` added. A failure is ignored. */
+  leave(nodes: ReadonlyArray<string>): Effect.Effect<void>
 }
 
 /** A lease covers one period of this node's leadership. */

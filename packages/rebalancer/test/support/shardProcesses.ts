@@ -15,6 +15,7 @@ export const count = 12
 export const makeGround = Effect.fnUntraced(function* (voters: ReadonlyArray<string>, promised = 0) {
   const network = yield* makeMemoryNetwork
   const disks = new Map(voters.map((id) => [id, promised]))
+  const votedUnder = new Map()
   const peers = voters.map((id) => ({ id, address: id }))
   const ground = (self: string) =>
     LeasedQuorumElection.layer().pipe(
@@ -22,7 +23,12 @@ export const makeGround = Effect.fnUntraced(function* (voters: ReadonlyArray<str
       Layer.provide(
         Layer.succeed(PromiseStore, {
           load: Effect.sync(() => disks.get(self) ?? 0),
-          save: (promised) => Effect.sync(() => void disks.set(self, promised)),
+          loadVoted: Effect.sync(() => votedUnder.get(self)),
+          save: (promised, voted) =>
+            Effect.sync(() => {
+              disks.set(self, promised)
+              votedUnder.set(self, voted)
+            }),
           survivesRestarts: true
         })
       ),

@@ -82,7 +82,7 @@ const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.T
     grants: {
       earlier: () =>
         // The leaders below `termsAbove` kept their records elsewhere.
-        Effect.map(readGrants(store, options.name), (earlier) =>
+        Effect.map(readGrants(store, options.name, 2 * timing.ttlMillis), (earlier) =>
           earlier?.smallTerm === 0 && termsAbove > 0
             ? { ...earlier, smallTerm: termsAbove, isComplete: false }
             : earlier

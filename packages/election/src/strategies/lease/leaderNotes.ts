@@ -3,7 +3,7 @@
  * notes, and each function makes one try: undefined means that the store has not confirmed it.
  *
  * `leaders` has the last small term, for tokens that have no room for an epoch. `grants` says how long the leases that
- * were given out up to that small term may last.
+ * were given out up to that small term may last. If they have all ended, it also has the time of day.
  */
 import { Clock, Duration, Effect } from "effect"
 
@@ -28,17 +28,30 @@ export const drawSmallTerm = Effect.fnUntraced(function* ({ notes }: Store, name
   return (yield* notes.write(name, "leaders", change)) ? drawn : undefined
 }, orUndefined)
 
-/** Every leader draws a small term before it gives out a lease, so a record is complete if it names the last one. */
-export const readGrants = Effect.fnUntraced(function* ({ mayLoseWrites, notes }: Store, name: string) {
+/**
+ * Every leader draws a small term before it gives out a lease, so a record is complete if it names the last one.
+ *
+ * But a backup from a maintenance window also says that all leases have ended, and may be restored while new ones run.
+ * So that record is trusted only for `trustedMillis`. Nobody restores a SQLite file under running processes.
+ */
+export const readGrants = Effect.fnUntraced(function* (
+  { mayLoseWrites, notes, system }: Store,
+  name: string,
+  trustedMillis: number
+) {
   const [leaders, grants] = yield* Effect.all([notes.read(name, "leaders"), notes.read(name, "grants")], {
     concurrency: 2
   })
   const smallTerm = smallTermIn(leaders)
-  const [, recordedTerm = "0", millis = "0"] = /^(\d{1,15}) (\d{1,15})$/.exec(grants?.text ?? "") ?? []
+  const [, recordedTerm = "0", millis, endedAt] =
+    /^(\d{1,15}) (\d{1,15})(?: (\d{1,15}))?$/.exec(grants?.text ?? "") ?? []
+  const isRecent = endedAt !== undefined && Math.abs((yield* Clock.currentTimeMillis) - Number(endedAt)) < trustedMillis
+  const mayBeRestored = millis === "0" && !isRecent && system !== "sqlite"
   return {
     smallTerm,
-    lasting: Duration.millis(Number(millis)),
-    isComplete: Number(recordedTerm) === smallTerm && mayLoseWrites !== true
+    lasting: Duration.millis(Number(millis ?? 0)),
+    isComplete: Number(recordedTerm) === smallTerm && mayLoseWrites !== true && !mayBeRestored,
+    mayBeRestored
   } satisfies EarlierGrants
 }, orUndefined)
 
@@ -49,6 +62,9 @@ export const recordGrants = Effect.fnUntraced(function* (
   { lasting, smallTerm }: { readonly smallTerm: number; readonly lasting: Duration.Duration }
 ) {
   const from = (yield* notes.read(name, "grants"))?.version ?? 0
-  const text = `${smallTerm} ${Math.ceil(Duration.toMillis(lasting))}`
+  // 2.0 cannot read a third field, and then waits for one lease of its own. So a record of running leases has none.
+  const text = Duration.isZero(lasting)
+    ? `${smallTerm} 0 ${Math.floor(yield* Clock.currentTimeMillis)}`
+    : `${smallTerm} ${Math.ceil(Duration.toMillis(lasting))}`
   return (yield* notes.write(name, "grants", { by, from, text })) || undefined
 }, orUndefined)

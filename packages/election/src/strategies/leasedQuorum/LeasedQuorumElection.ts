@@ -46,6 +46,7 @@ import {
 } from "./LeasedQuorumOptions.ts"
 import { type LeaseHandlers, LeaseTransport } from "./LeaseTransport.ts"
 import { PromiseStore, type PromiseStoreFailed } from "./PromiseStore.ts"
+import { withStopRecord } from "./stopRecord.ts"
 
 /** Elects the live member with the smallest id that gets a majority of the votes. The term is a fencing token. */
 export const LeasedQuorumElection = {
@@ -151,11 +152,12 @@ const vote = Effect.fnUntraced(function* (options: typeof LeasedQuorumOptions.Ty
     },
     voters: (term): ListedVoters | undefined => node.votersOf(term)
   })
+  const { stopRecord, store } = yield* withStopRecord(yield* PromiseStore)
   const node = yield* makeLeasedQuorumNode(timingOf(options, transport), {
     announce,
     // In a fiber of the node: work that resigns is itself interrupted, and must not take the handover with it.
     stopWork: (stopped) => Effect.asVoid(Effect.forkIn(work.afterWork(stopped), scope))
-  }).pipe(Scope.provide(scope))
+  }).pipe(Effect.provideService(PromiseStore, store), Scope.provide(scope))
   let isClosing = false
   const handlers = handlersOf(node, () => isClosing)
   yield* Effect.andThen(followVoters(node), transport.attach(handlers)).pipe(Scope.provide(scope))
@@ -178,7 +180,8 @@ const vote = Effect.fnUntraced(function* (options: typeof LeasedQuorumOptions.Ty
     }),
     termsFence: true,
     failOver: failOverOf(options, transport),
-    survivesRestarts: (yield* PromiseStore).survivesRestarts ?? false,
+    survivesRestarts: store.survivesRestarts ?? false,
+    stopRecord,
     changes,
     whileLeader: work.whileLeader,
     resign: resign.pipe(uninterrupted(scope), Effect.withSpan("LeasedQuorumElection.resign")),

@@ -75,6 +75,9 @@ const forwardTo = (role: SubscriptionRef.SubscriptionRef<Role>): Election["Servi
     get survivesRestarts() {
       return now().survivesRestarts
     },
+    get stopRecord() {
+      return now().stopRecord
+    },
     leadership: ask(({ leadership }) => Effect.map(leadership, neverFalling)),
     isLeader: ask(({ isLeader }) => isLeader),
     quorum: ask(({ quorum }) => quorum),

@@ -21,7 +21,7 @@ import { coordinatorDeadlineMillis, mayResign, startCoordinator, stepCoordinator
 import type { CoordinatorEffect, CoordinatorEvent, CoordinatorState, ShardTiming } from "./core/coordinatorState.ts"
 import { haveAllLeasesEnded } from "./core/freeShards.ts"
 import { reportOwners } from "./ownerMetrics.ts"
-import { takeTerms, type Term } from "./takeTerms.ts"
+import { type HaveAllStopped, takeTerms, type Term } from "./takeTerms.ts"
 
 export interface ShardCoordinator {
   /** Answers a renewal; undefined while this node does not lead. */
@@ -50,6 +50,7 @@ interface Leadership {
  */
 export const coordinateShards = Effect.fnUntraced(function* (
   timing: ShardTiming,
+  haveAllStopped: HaveAllStopped,
   requestRenewal: (node: NodeId, ask: Ask) => Effect.Effect<void>
 ) {
   const watch = yield* watchCluster
@@ -124,7 +125,7 @@ export const coordinateShards = Effect.fnUntraced(function* (
     )
     return yield* Effect.raceFirst(Deferred.await(outranked), watch(driver.apply))
   })
-  yield* Effect.forkScoped(takeTerms(timing.leaseMillis, coordinate))
+  yield* Effect.forkScoped(takeTerms(timing.leaseMillis, haveAllStopped, coordinate))
 
   return {
     renew: Effect.fnUntraced(function* (from, renewal) {

@@ -6,7 +6,7 @@
  * that is over.
  *
  * A coordinator records how long its leases last before it gives one out, and its successor waits for that long. So a
- * deploy may shorten the lease, and after an orderly stop nobody waits.
+ * deploy may shorten the lease, and nobody waits for a prompt restart after an orderly stop.
  */
 import { type EarlierGrants, Election, LeaderLease, LeadershipLost } from "@coterie/election"
 import { leaseClock } from "@coterie/election/internal/driveCore"
@@ -24,17 +24,22 @@ export interface Term extends Pick<CoordinatorOptions, "term" | "earlierMillis" 
   readonly recordRelease: Effect.Effect<void>
 }
 
+/** Whether the hosts themselves show that every earlier lease has ended. */
+export type HaveAllStopped = (lease: LeaderLease["Service"]) => Effect.Effect<boolean>
+
 /**
  * Runs `coordinate` whenever this node leads, with leases that last `leaseMillis`. When `coordinate` returns the term
  * of a host that obeys a forgotten coordinator, it runs again with a higher term.
  */
 export const takeTerms = Effect.fnUntraced(function* (
   leaseMillis: number,
+  haveAllStopped: HaveAllStopped,
   coordinate: (term: Term) => Effect.Effect<number, never, Scope.Scope>
 ) {
   const election = yield* Election
   const nowMillis = yield* leaseClock
   const termAtStart = (yield* election.leadership).term
+  const failOverMillis = Duration.toMillis(election.failOver ?? Duration.zero)
   let highest = 0
   let lastTerm: number | undefined
 
@@ -54,7 +59,10 @@ export const takeTerms = Effect.fnUntraced(function* (
       const earlier = yield* lease.grants?.earlier ?? Effect.succeed(unknownGrants)
       const isComplete =
         earlier.isComplete && !isOutranked && election.survivesRestarts === true && highest <= (earlier.smallTerm ?? 0)
-      const earlierMillis = Math.max(Duration.toMillis(earlier.lasting), isComplete ? 0 : leaseMillis)
+      const unknownMillis = leaseMillis + (earlier.mayBeRestored === true ? failOverMillis : 0)
+      const earlierMillis = (yield* haveAllStopped(lease))
+        ? 0
+        : Math.max(Duration.toMillis(earlier.lasting), isComplete ? 0 : unknownMillis)
       const recordedTerm = earlier.smallTerm === undefined ? undefined : Math.max(earlier.smallTerm, highest)
       const term = yield* drawTerm(lease, highest)
       highest = term
@@ -65,11 +73,7 @@ export const takeTerms = Effect.fnUntraced(function* (
       const recordRelease = Effect.asVoid(closingTimeout(releaseTimeout)(Effect.ignore(record(0))))
       const outranking = yield* Effect.raceFirst(
         Effect.scoped(coordinate({ term, lease, earlierMillis, recordedTerm, vacancyMillis, recordRelease })),
-        // Once the longer leases of earlier coordinators have ended, a successor need not wait for them.
-        Effect.andThen(
-          earlierMillis > leaseMillis ? Effect.delay(record(leaseMillis), earlierMillis) : Effect.void,
-          Effect.never
-        )
+        Effect.andThen(countDown(record, { earlierMillis, leaseMillis }), Effect.never)
       )
       highest = Math.max(term, outranking)
       isOutranked = true
@@ -83,6 +87,28 @@ export const takeTerms = Effect.fnUntraced(function* (
   return yield* election
     .whileLeader(lead)
     .pipe(onAnyLeader, Effect.retry({ while: isLost }), keepRunning("shards", undefined, "1 second"))
+})
+
+/**
+ * While longer leases of earlier coordinators may be running, records how long they still last: once in each lease, and
+ * when this coordinator stops. Otherwise each successor would begin the whole wait again.
+ */
+const countDown = Effect.fnUntraced(function* (
+  record: (millis: number) => Effect.Effect<void, LeadershipLost>,
+  { earlierMillis, leaseMillis }: { readonly earlierMillis: number; readonly leaseMillis: number }
+) {
+  const nowMillis = yield* leaseClock
+  const endMillis = (yield* nowMillis) + earlierMillis
+  const recordLeft = Effect.gen(function* () {
+    const leftMillis = Math.max(leaseMillis, endMillis - (yield* nowMillis))
+    yield* record(leftMillis)
+    return leftMillis
+  })
+  const atStop = () => closingTimeout(releaseTimeout)(Effect.ignore(recordLeft))
+  for (let recordedMillis = earlierMillis; recordedMillis > leaseMillis;) {
+    const pauseMillis = Math.min(leaseMillis, recordedMillis - leaseMillis + 1)
+    recordedMillis = yield* Effect.onInterrupt(Effect.delay(recordLeft, pauseMillis), atStop)
+  }
 })
 
 const unknownGrants: EarlierGrants = { smallTerm: undefined, lasting: Duration.zero, isComplete: false }

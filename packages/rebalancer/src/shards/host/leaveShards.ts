@@ -111,7 +111,7 @@ const stopShards = (host: ShardHost, work: ShardWork, group?: StopGroup): Effect
   )
 
 /** How many shards may not run elsewhere yet. */
-const ownedCount = ({ state }: ShardHost): number => state.shards.size - (state.overdue ?? 0)
+export const ownedCount = ({ state }: ShardHost): number => state.shards.size - (state.overdue ?? 0)
 
 /** Whether every shard that was here may run elsewhere, and the coordinator knows. */
 const isHandedOver = (host: ShardHost): boolean => host.state.letGo.size === 0 && ownedCount(host) === 0

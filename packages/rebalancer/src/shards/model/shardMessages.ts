@@ -133,6 +133,14 @@ export const renewCall = PeerCall.make({
 /** The coordinator wants a renewal at once. */
 export const askCall = PeerCall.make({ name: "shards.ask", request: Schema.Struct(signature), timeout })
 
+/** Asks a voter for the nodes that its record of an orderly stop names. Null if it has none, or has used a lease since. */
+export const stoppedCall = PeerCall.make({
+  name: "shards.stopped",
+  request: Schema.Null,
+  reply: Schema.NullOr(Schema.Array(Schema.String)),
+  timeout
+})
+
 const dropped = Metric.counter("shards_messages_dropped_total", {
   description: "Messages about shards that were dropped, by reason",
   incremental: true

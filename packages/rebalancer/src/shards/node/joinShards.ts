@@ -11,6 +11,7 @@ import { Planner } from "../../Planner.ts"
 import { makeOwnerLookup } from "../calls/ownerLookup.ts"
 import { clockDrift } from "../core/timing.ts"
 import { hostShards } from "../host/hostShards.ts"
+import { ownedCount } from "../host/leaveShards.ts"
 import type { ShardsOptions } from "../model/ShardsOptions.ts"
 import { announceCopies } from "../standbys/announceCopies.ts"
 import { hostWork, type ShardCode } from "../standbys/hostWork.ts"
@@ -61,7 +62,8 @@ export const joinShards = Effect.fnUntraced(function* <State, R, R2>(
   const firstReady = yield* Effect.forkScoped(host.until(() => host.state.isReady === true))
   yield* node.open(name, {
     asked: (from, ask) => host.apply({ _tag: "Asked", from, ask }),
-    isReady: () => firstReady.pollUnsafe()?._tag === "Success" && !host.state.draining
+    isReady: () => firstReady.pollUnsafe()?._tag === "Success" && !host.state.draining,
+    ownsShards: () => ownedCount(host) > 0
   })
   yield* (election.confirmedChanges ?? election.changes).pipe(
     Stream.runForEach(({ leader }) => host.apply({ _tag: "LeaderKnown", node: leader })),

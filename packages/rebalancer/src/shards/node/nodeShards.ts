@@ -16,6 +16,7 @@ import type { Answer, Ask, Renewal } from "../core/messages.ts"
 import { describeCall, type DirectoryAnswer, type DirectoryQuestion } from "../model/directoryMessages.ts"
 import { askCall, countDropped, renewCall } from "../model/shardMessages.ts"
 import { DirectoryUnavailable, type ShardsUnknown } from "../model/shardReports.ts"
+import { watchOrderlyStops } from "./orderlyStops.ts"
 
 /** The shards of one name in this process, as other nodes reach them. */
 export interface LocalShardSet {
@@ -23,6 +24,8 @@ export interface LocalShardSet {
   readonly asked: (from: NodeId, ask: Ask) => Effect.Effect<unknown>
   /** Whether they have been ready once, and are not draining. */
   readonly isReady: () => boolean
+  /** Whether a shard here may not run elsewhere yet. */
+  readonly ownsShards: () => boolean
 }
 
 /** The node as its own shards use it. */
@@ -58,7 +61,8 @@ const makeNodeShards = Effect.fnUntraced(function* (timing: ShardTiming) {
 
   const asked = (from: NodeId, ask: Ask) =>
     Effect.forEach(spaces.values(), (space) => space.asked(from, ask), { discard: true })
-  const coordinator = yield* coordinateShards(timing, (node, ask) =>
+  const stops = yield* watchOrderlyStops
+  const coordinator = yield* coordinateShards(timing, stops.haveAllStopped, (node, ask) =>
     (node === self ? asked(self, ask) : askCall.call(calls, node, ask)).pipe(
       Effect.ignore,
       Effect.forkIn(scope),
@@ -68,7 +72,10 @@ const makeNodeShards = Effect.fnUntraced(function* (timing: ShardTiming) {
 
   yield* renewCall.serve(
     calls,
-    (renewal, from) => Effect.map(coordinator.renew(from, renewal), (answer) => answer ?? null),
+    (renewal, from) => {
+      stops.noteHost(from)
+      return Effect.map(coordinator.renew(from, renewal), (answer) => answer ?? null)
+    },
     () => Effect.as(countUnreadable, null)
   )
   yield* askCall.serve(
@@ -86,10 +93,11 @@ const makeNodeShards = Effect.fnUntraced(function* (timing: ShardTiming) {
   return {
     timing,
     renew: (to, renewal) => {
-      if (to === self) return coordinator.renew(self, renewal)
+      if (to === self) return stops.noteAnswer(coordinator.renew(self, renewal))
       return renewCall.call(calls, to, renewal).pipe(
         Effect.map((answer) => answer ?? undefined),
-        Effect.catch((failure) => Effect.as(reportFailedRenewal(failure), undefined))
+        Effect.catch((failure) => Effect.as(reportFailedRenewal(failure), undefined)),
+        stops.noteAnswer
       )
     },
     open: (name, space) =>
@@ -106,7 +114,11 @@ const makeNodeShards = Effect.fnUntraced(function* (timing: ShardTiming) {
               hasHadKinds = true
               spaces.set(name, space)
             }),
-        () => Effect.sync(() => void spaces.delete(name))
+        () =>
+          Effect.sync(() => {
+            spaces.delete(name)
+            if (space.ownsShards()) stops.noteLeaseLeft()
+          })
       ),
     local: spaces,
     mayStop: coordinator.mayStop,
