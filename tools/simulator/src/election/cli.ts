@@ -6,11 +6,12 @@ import { changingVoters, missedFirstList } from "../voters/run.ts"
 import { anyDeploy } from "./anyDeploy.ts"
 import { deploys } from "./deploys.ts"
 import type { ElectionReportOptions, ElectionRow } from "./report.ts"
+import { waitingRollout } from "./rollouts.ts"
 import { nodesMax, strategies } from "./run.ts"
 import { scenarios } from "./scenarios.ts"
 
 const ofStore = scenarios.flatMap(({ name, needsStore }) => (needsStore ? [name] : []))
-const ofLeased = [changingVoters, missedFirstList, ...deploys.map(({ name }) => name), anyDeploy]
+const ofLeased = [changingVoters, missedFirstList, ...deploys.map(({ name }) => name), anyDeploy, waitingRollout]
 
 /** How the command is called. */
 export const usage = `usage: npm run sim -- election [--runs N] [--seed S] [--scenario NAME] [--nodes N] [--strategy ${strategies.join("|")}] [--json]

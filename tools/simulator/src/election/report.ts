@@ -3,6 +3,7 @@ import { changingVoters, missedFirstList, runVoters } from "../voters/run.ts"
 import { anyDeploy, runAnyDeploy } from "./anyDeploy.ts"
 import { deploys, runDeploy } from "./deploys.ts"
 import type { ElectionMeasure } from "./measure.ts"
+import { runRollout, waitingRollout } from "./rollouts.ts"
 import { runElection, strategies, type Strategy, timing } from "./run.ts"
 import { type Scenario, scenarios } from "./scenarios.ts"
 
@@ -109,9 +110,19 @@ export const electionReport = function* (options: ElectionReportOptions): Genera
   }
   for (const scenario of [changingVoters, missedFirstList]) yield* changingVotersRows(scenario, options)
   yield* deployRows(options)
-  const { firstSeed, nodes = 5, runs, scenario = anyDeploy, strategy = "leased" } = options
-  if (scenario !== anyDeploy || strategy !== "leased" || nodes !== 5) return
-  const measures = Array.from({ length: runs }, (_, index) => runAnyDeploy(firstSeed + index))
+  yield* drawnRows(anyDeploy, runAnyDeploy, options)
+  yield* drawnRows(waitingRollout, runRollout, options)
+}
+
+/** These scenarios draw their own lists, of up to five voters at first. */
+const drawnRows = function* (
+  scenario: string,
+  run: (seed: number) => ElectionMeasure,
+  options: ElectionReportOptions
+): Generator<ElectionRow> {
+  const { firstSeed, nodes = 5, runs, strategy = "leased" } = options
+  if ((options.scenario ?? scenario) !== scenario || strategy !== "leased" || nodes !== 5) return
+  const measures = Array.from({ length: runs }, (_, index) => run(firstSeed + index))
   yield summarize(measures, { scenario, nodes, strategy }, firstSeed)
 }
 

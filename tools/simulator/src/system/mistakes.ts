@@ -102,6 +102,18 @@ export const mistakes = {
     right: "awaited.length > 0 ||",
     wrong: ""
   },
+  "blank-voter-learns-nothing": {
+    found: { workload: "rollouts", seed: 5, rule: "stalledRollout" },
+    file: "/leasedQuorum/core/blankVoter.ts",
+    right: "!informs ||",
+    wrong: "true ||"
+  },
+  "no-vote-as-before": {
+    found: { workload: "rollouts", seed: 4, rule: "stalledRollout" },
+    file: "/leasedQuorum/core/earlierSettings.ts",
+    right: "config !== configIn(earlier)",
+    wrong: "true"
+  },
   "no-wait-after-restore": {
     found: { workload: "operatedLead", seed: 47, rule: "twoLeaders" },
     file: "/contender/observe.ts",

@@ -15,6 +15,7 @@ const runsOf = {
   members: [1, 10],
   shards: [1, 10],
   operatedShards: [0, 4],
+  rollouts: [0, 4],
   agents: [1, 4],
   replicas: [1, 5],
   tenants: [0, 5],

@@ -4,6 +4,7 @@ import { jobs } from "./jobs.ts"
 import { lead, operatedLead } from "./lead.ts"
 import { members } from "./members.ts"
 import { replicas } from "./replicas.ts"
+import { rollouts } from "./rollouts.ts"
 import { operatedShards, shards } from "./shards.ts"
 import { starved } from "./starved.ts"
 import { tenants } from "./tenants.ts"
@@ -21,7 +22,8 @@ export const workloads = {
   tenants,
   votes,
   operatedLead,
-  operatedShards
+  operatedShards,
+  rollouts
 }
 
 /** The name of a workload. */
