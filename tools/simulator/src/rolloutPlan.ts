@@ -31,7 +31,7 @@ export const drawRollouts = (
   const rest = first.voters.filter((id) => id !== victim)
   // Peers must be three or more.
   const lists = [rest.length >= 3 && random.chance(0.5) ? rest : [...first.voters, spare], [...rest, spare]]
-  const releases = lists.map((voters) => ({ ...first, voters }))
+  const releases = lists.map((voters) => ({ voters, leaseMillis: first.leaseMillis }))
   return { dead: random.chance(0.7) ? victim : undefined, hasVolumes, releases }
 }
 
