@@ -59,8 +59,8 @@ describe("shards run in time", () => {
       // The last one cannot elect a coordinator to confirm its release, and gives up after 2 s.
       assert.isAtMost(last, 2200)
       for (const node of names) yield* start(node)
-      // Leases last 7.5 s with this timing.
-      assert.isAtMost(yield* until(() => allRun(), "every shard to run"), 7500 + 5000)
+      // The voters wait out their votes, but not the leases of shards, which last 7.5 s with this timing.
+      assert.isAtMost(yield* until(() => allRun(), "every shard to run"), 4200 + 3500)
       assert.deepStrictEqual(violations, [])
     })
   )

@@ -4,6 +4,7 @@ import { checkOptions, duration, type TimeInput, withDefault, wrongOption } from
 import { Clock, Context, type Duration, Effect, Exit, Fiber, type Layer, Option, Random, Schema, Scope } from "effect"
 
 import { Election } from "../../Election.ts"
+import type { VotedUnder } from "../../strategies/leasedQuorum/core/votedUnder.ts"
 import type { PromiseStore } from "../../strategies/leasedQuorum/PromiseStore.ts"
 import { testNetworks } from "./testNetwork.ts"
 import { startTestProcess, type TestNodeServices, type TestProcess } from "./testProcess.ts"
@@ -94,6 +95,7 @@ const startDelayMillisMax = 300
 /** Stands in for a node's disk. */
 const makeVotes = (): PromiseStore["Service"] => {
   let saved = 0
+  let votedUnder: VotedUnder | undefined
   const counts = new Map<string, { readonly shards: number; readonly place: string }>()
   return {
     shardCounts: {
@@ -101,7 +103,12 @@ const makeVotes = (): PromiseStore["Service"] => {
       keep: (kind, shards) => Effect.sync(() => void counts.set(kind, { shards, place: "the node's disk" }))
     },
     load: Effect.sync(() => saved),
-    save: (promised) => Effect.sync(() => void (saved = Math.max(saved, promised))),
+    loadVoted: Effect.sync(() => votedUnder),
+    save: (promised, voted) =>
+      Effect.sync(() => {
+        saved = Math.max(saved, promised)
+        votedUnder = voted ?? votedUnder
+      }),
     survivesRestarts: true
   }
 }
