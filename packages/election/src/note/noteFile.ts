@@ -4,7 +4,14 @@ import { readFile } from "node:fs/promises"
 import { replaceFile } from "@coterie/membership/internal/replaceFile"
 import { Effect, Schema, Semaphore } from "effect"
 
-import { answerLeader, type KeptNote, neverAsked, type NoteAnswer, type NoteQuestion } from "./core/noteVoter.ts"
+import {
+  answerLeader,
+  isBlank,
+  type KeptNote,
+  neverAsked,
+  type NoteAnswer,
+  type NoteQuestion
+} from "./core/noteVoter.ts"
 
 /** The file with the leader's note could not be read or written; without it this node keeps no note. */
 export class NoteFileFailed extends Schema.TaggedError<NoteFileFailed>()("NoteFileFailed", {
@@ -26,6 +33,7 @@ const decode = Schema.decodeUnknownSync(Content)
 export interface NoteVoter {
   /** Answers a leader, after any change has reached the disk. */
   answer(question: NoteQuestion): Effect.Effect<NoteAnswer, NoteFileFailed>
+  isBlank(): boolean
 }
 
 /** Opens the file, which need not exist. Fails when it is damaged, since it may have held the only remaining copy. */
@@ -35,6 +43,7 @@ export const openNoteFile = Effect.fnUntraced(function* (path: string) {
   const turn = yield* Semaphore.make(1)
   let kept = yield* attempt(() => read(path))
   return {
+    isBlank: () => isBlank(kept),
     answer: Effect.fnUntraced(
       function* (question) {
         const [next, answer] = answerLeader(kept, question)

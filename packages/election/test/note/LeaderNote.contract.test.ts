@@ -1,3 +1,4 @@
+import { existsSync, readFileSync } from "node:fs"
 import { join } from "node:path"
 
 import { CallFailed, Heartbeats, PeerCalls } from "@coterie/membership"
@@ -51,9 +52,11 @@ const besideLease = (store: Layer.Layer<LeaseStore, unknown>) =>
   })
 
 const voters = ["a", "b", "c"]
+const hasCopy = (file: string) => existsSync(file) && JSON.parse(readFileSync(file, "utf8")).term > 0
 
-/** Three voters that call each other without a network; `down` ones do not answer. */
+/** Three voters that call each other without a network; `down` ones do not answer once each has a copy. */
 const onVoters = Effect.fnUntraced(function* (folder: string, down: ReadonlySet<string> = new Set()) {
+  const isAway = (voter: string) => down.has(voter) && voters.every((one) => hasCopy(join(folder, one, "note.json")))
   type Answer = (from: string, payload: Schema.Json) => Effect.Effect<Schema.Json>
   const answers = new Map<string, Answer>()
   const start = (self: string) =>
@@ -69,11 +72,10 @@ const onVoters = Effect.fnUntraced(function* (folder: string, down: ReadonlySet<
         Layer.provide(
           Layer.succeed(PeerCalls, {
             addressOf: () => Effect.undefined,
-            answer: (_, handler) => Effect.sync(() => void answers.set(self, handler)),
+            answer: (name, handler) => Effect.sync(() => void answers.set(`${self} ${name}`, handler)),
             call: (peer, { name, payload }) =>
-              down.has(peer)
-                ? new CallFailed({ peer, name, kind: "timeout", detail: "down" })
-                : (answers.get(peer)?.(self, payload) ?? Effect.die("not started"))
+              (isAway(peer) ? undefined : answers.get(`${peer} ${name}`))?.(self, payload) ??
+              new CallFailed({ peer, name, kind: "timeout", detail: "down" })
           })
         )
       )

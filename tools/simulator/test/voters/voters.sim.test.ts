@@ -33,8 +33,8 @@ const failures: Record<Rule, readonly [seed: number, broken: RegExp, missesFirst
   listOnDisk: [1, /leads with token \d+ of/],
   oneVoterApart: [1, /comes up in term/],
   newTerm: [3, /comes up in term/],
-  sameListForVotes: [477, /and \w lead/],
-  sameListForNote: [12, /comes up in term/],
+  sameListForVotes: [1051, /and \w lead/],
+  sameListForNote: [102, /comes up in term/],
   voteOfFolder: [48, /comes up in term/],
   founderVotes: [1, /elect no leader/, true],
   onlyFounder: [5, /leads with token \d+ after/, true]

@@ -25,6 +25,9 @@ export interface KeptNote extends WrittenNote {
 /** A voter that was never asked. */
 export const neverAsked: KeptNote = { promised: 0, term: 0, number: 0, text: "" }
 
+/** Whether no leader has written to this file. Every leader writes, if only an empty text. */
+export const isBlank = ({ term }: WrittenNote): boolean => term === 0
+
 /** What a leader asks of every voter: with number 0 what it keeps, with a higher one to keep this text. */
 export type NoteQuestion = WrittenNote
 
