@@ -6,19 +6,25 @@
  */
 import { DocumentInvalid, DocumentTooLarge, PeerCall, PeerCalls, VersionedDocument } from "@coterie/membership"
 import { keepRunning } from "@coterie/membership/internal/keepRunning"
+import { logSeldom } from "@coterie/membership/internal/logSeldom"
 import { OptionInvalid, refuseUnknown } from "@coterie/membership/internal/options"
-import { Effect, Equal, Predicate, Schema, SchemaParser, SchemaTransformation, Stream } from "effect"
+import { Effect, Equal, Latch, Predicate, Schedule, Schema, SchemaParser, SchemaTransformation, Stream } from "effect"
 
 import { Election } from "../Election.ts"
 import { askLeader, NoLeader } from "../leadership/askLeader.ts"
 import { onAnyLeader } from "../leadership/preferWorkers.ts"
+import { closeEmptyStructs } from "./closeEmptyStructs.ts"
 import { keepUnknownFields } from "./keepUnknownFields.ts"
 import { LeaderNote, type OpenNote } from "./LeaderNote.ts"
 import { lostField } from "./lostField.ts"
 
 /** Holds this node's copy of a document that only the leader writes. */
 export interface LeaderDocument<A> {
-  /** This node's copy. It may be a few seconds old, and is `initial` until the node has heard of a change. */
+  /**
+   * This node's copy, which may be a few seconds old. After a start, it waits until another node has sent the value, or
+   * the leader has confirmed that none is stored. A stored value that does not fit the schema is then a defect
+   * (`DocumentInvalid`).
+   */
   readonly current: Effect.Effect<A>
   /** The values that this node adopts from now on; a slow reader loses the oldest. */
   readonly changes: Stream.Stream<A>
@@ -95,6 +101,37 @@ const holdNote = Effect.fnUntraced(function* (onText: (text: string) => Effect.E
   })
 })
 
+/**
+ * Returns an effect that waits until the copy stands for the stored value. A copy at version 0 is `initial`, which only
+ * the leader can confirm: `fetch` adopts its value.
+ */
+const awaitStored = Effect.fnUntraced(function* <A>(
+  name: string,
+  copy: VersionedDocument<A>,
+  fetch: Effect.Effect<void, NoLeader | DocumentInvalid | DocumentTooLarge>
+) {
+  const answered = yield* Latch.make()
+  let problem: DocumentInvalid | DocumentTooLarge | undefined
+  const settle = (found?: typeof problem) => Effect.suspend(() => ((problem = found), answered.open))
+  const waiting = "reads of the document are waiting, because no leader has told this node its value"
+  const fetched = fetch.pipe(
+    Effect.tapError((error) =>
+      error._tag === "NoLeader"
+        ? Effect.logWarning(waiting, { document: name, reason: error.message }).pipe(logSeldom(`document ${name}`))
+        : settle(error)
+    ),
+    Effect.retry(Schedule.spaced("1 second"))
+  )
+  yield* Effect.raceFirst(Stream.runHead(copy.changes), fetched).pipe(
+    Effect.andThen(settle()),
+    keepRunning("document"),
+    Effect.forkScoped({ startImmediately: true })
+  )
+  return Effect.flatMap(copy.current, ({ version }) =>
+    version > 0 ? Effect.void : Effect.flatMap(answered.await, () => (problem ? Effect.die(problem) : Effect.void))
+  )
+})
+
 const make = Effect.fnUntraced(function* <A>(options: LeaderDocumentOptions<A>) {
   yield* refuseUnknown("LeaderDocument", ["name", "schema", "initial"], options)
   const { initial, name, schema } = options
@@ -159,14 +196,18 @@ const make = Effect.fnUntraced(function* <A>(options: LeaderDocumentOptions<A>) 
   // Never repeated: after a lost response, a repeat could not tell its own change from another node's.
   const write = askLeader(call, { election, calls, here })
 
-  const roundTrip = (json: Schema.Json) => Effect.flatMap(misfit(Schema.decodeEffect(codec)(json)), toJson)
+  const whenKnown = yield* awaitStored(name, copy, Effect.flatMap(read, adopt))
+
+  const closed = closeEmptyStructs(codec)
+  const roundTrip = (json: Schema.Json) =>
+    misfit(Effect.flatMap(Schema.decodeEffect(closed)(json), Schema.encodeEffect(closed)))
   /** A schema can transform a value in any way, so only decoding shows that the kept fields leave the result as it is. */
   const readAlike = (one: Schema.Json, other: Schema.Json) =>
     Effect.zipWith(roundTrip(one), roundTrip(other), Equal.equals).pipe(Effect.orElseSucceed(() => false))
   const applyChange = Effect.fnUntraced(function* ({ decoded, json: stored }: Content<A>, change: (value: A) => A) {
-    const known = yield* Effect.orElseSucceed(toJson(decoded), () => stored)
+    const known = yield* Effect.orElseSucceed(roundTrip(stored), () => stored)
     const changed = yield* toJson(change(decoded))
-    const merged = keepUnknownFields(Schema.toEncoded(codec).ast, { stored, known, changed })
+    const merged = keepUnknownFields(Schema.toEncoded(closed).ast, { stored, known, changed })
     const isFaithful = Equal.equals(merged, changed) || (yield* readAlike(merged, changed))
     const json = isFaithful ? merged : changed
     const lost = yield* lostField(roundTrip, { stored, known, next: json })
@@ -193,7 +234,7 @@ const make = Effect.fnUntraced(function* <A>(options: LeaderDocumentOptions<A>) 
     Effect.timeoutOrElse({ duration: updateTimeout, orElse: () => Effect.fail(new NoLeader({ detail: starved })) })
   )
   const document: LeaderDocument<A> = {
-    current: Effect.map(copy.current, ({ value }) => value.decoded),
+    current: Effect.map(Effect.andThen(whenKnown, copy.current), ({ value }) => value.decoded),
     changes: Stream.map(copy.changes, ({ value }) => value.decoded),
     update
   }

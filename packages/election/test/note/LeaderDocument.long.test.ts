@@ -36,11 +36,32 @@ describe("LeaderDocument", () => {
     const leader = yield* cluster.leader
     yield* cluster.run(leader, add("first"))
     yield* cluster.crash(leader)
-    assert.deepStrictEqual(yield* cluster.run("c", current), [])
+    yield* untilHas(cluster, "c", ["first"])
     assert.deepStrictEqual(yield* cluster.run("c", add("second")), ["first", "second"])
     yield* Effect.forEach(["b", "c"], cluster.crash)
     yield* Effect.forEach(["b", "c"], cluster.start)
     yield* untilHas(cluster, "c", ["first", "second"])
+  })
+
+  test("never reads as its initial value after a restart of one node or of all", function* () {
+    const cluster = yield* TestCluster.make({ layer })
+    yield* cluster.run("a", add("eve"))
+    yield* cluster.restart("c")
+    assert.deepStrictEqual(yield* cluster.run("c", current), ["eve"])
+    yield* Effect.forEach(["a", "b", "c"], cluster.stop)
+    yield* cluster.start("c")
+    const alone = yield* cluster.run("c", Effect.timeoutOption(current, "1 minute"))
+    assert.strictEqual(alone._tag, "None")
+    yield* Effect.forEach(["a", "b"], cluster.start)
+    for (const node of ["a", "b", "c"]) assert.deepStrictEqual(yield* cluster.run(node, current), ["eve"])
+  })
+
+  test("reads as its initial value once a leader has confirmed it, and then needs no leader", function* () {
+    const cluster = yield* TestCluster.make({ layer })
+    assert.deepStrictEqual(yield* cluster.run("c", current), [])
+    yield* Effect.forEach(["a", "b"], cluster.crash)
+    yield* cluster.advance("1 minute")
+    assert.deepStrictEqual(yield* cluster.run("c", current), [])
   })
 
   test("refuses a change on a leader that was cut off", function* () {
@@ -74,6 +95,7 @@ describe("LeaderDocument", () => {
     const other = Layer.effect(Names, LeaderDocument.make({ ...options, name: "other" }))
     const second = yield* TestCluster.make({ layer: () => other, nodes: ["a"] })
     assert.include((yield* second.run("a", Effect.flip(add("x")))).message, "holds another document")
+    assert.include(String(yield* second.run("a", Effect.exit(current))), "holds another document")
   })
 
   test("refuses an election without fencing tokens", function* () {

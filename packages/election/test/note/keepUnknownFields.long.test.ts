@@ -139,7 +139,32 @@ describe("an old node's update of a LeaderDocument", () => {
     })
   )
 
+  it.effect("keeps the unknown fields of a struct that has no known ones", () =>
+    Effect.gen(function* () {
+      const { onNew } = yield* deploy(Schema.Struct, { added: "x" }, () => ({}))
+      assert.deepStrictEqual(onNew.value, { added: "x" })
+    })
+  )
+
   it.effect.each([
+    ["the removal of an empty struct", (more) => Schema.NullOr(Schema.Struct(more)), { added: "x" }, () => null],
+    ["an empty struct in an array", (more) => Schema.Array(Schema.Struct(more)), [{ added: "x" }], () => []],
+    [
+      "an empty struct in a map",
+      (more) =>
+        Schema.ReadonlyMap(
+          Schema.String,
+          Schema.suspend(() => Schema.Struct(more))
+        ),
+      new Map([["eve", { added: "x" }]]),
+      () => new Map()
+    ],
+    [
+      "an empty struct in a string",
+      (more) => Schema.fromJsonString(Schema.Struct({ size: Schema.Int, flags: Schema.Struct(more) })),
+      { size: 0, flags: { added: "x" } },
+      () => ({ size: 1, flags: {} })
+    ],
     ["a string", (more) => Schema.fromJsonString(itemWith(more)), eve, (item) => ({ ...item, size: 1 })],
     [
       "a member of a union that takes anything",

@@ -81,11 +81,26 @@ const make = Effect.fnUntraced(function* (versionMin: () => number) {
     read: Effect.withSpan(read, "LeaderOverrides.read"),
     decide: Effect.fn("LeaderOverrides.decide")(ask, Effect.map(decidedIn)),
     decideAll: Effect.fn("LeaderOverrides.decideAll")(sendBatch(askLeader(decisionsCall, route))),
-    changes,
+    changes: onceKnown(changes, answer),
+    localChanges: changes,
     changeIntent,
     decisionsMade: decisionsSince(yield* monotonicMillis, changes, answer)
   })
 })
+
+/** A copy at version 0 may only have missed the decisions, so it counts once the leader has confirmed it. */
+const onceKnown = (changes: Stream.Stream<Decided>, answer: Effect.Effect<DecisionAnswer>): Stream.Stream<Decided> => {
+  let isKnown = false
+  const received = Stream.runHead(Stream.filter(changes, ({ version }) => version > 0))
+  const confirmed = Effect.flatMap(answer, ({ version }) => (version === 0 ? Effect.void : Effect.never))
+  return Stream.unwrap(
+    Effect.gen(function* () {
+      if (!isKnown) yield* Effect.raceFirst(received, confirmed)
+      isKnown = true
+      return changes
+    })
+  )
+}
 
 /** Sends a batch until a leader answers. Its id makes a repeat harmless, and the answer to a repeat true. */
 const sendBatch = (

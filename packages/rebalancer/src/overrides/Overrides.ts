@@ -111,10 +111,12 @@ export class Overrides extends Context.Service<
      */
     decideAll?(batch: DecisionBatch): Effect.Effect<Decided, DecisionsUnavailable | DecisionRefused>
     /**
-     * The decisions that this node knows, then every change; a slow reader may see only the latest. They are empty
-     * until this node has received them.
+     * The decisions that this node knows, then every change; a slow reader may see only the latest. After a start, the
+     * stream waits until this node has received them.
      */
     readonly changes: Stream.Stream<Decided>
+    /** As `changes`, but empty at version 0 instead of waiting. Absent where `changes` never waits. */
+    readonly localChanges?: Stream.Stream<Decided>
     /**
      * Each decision that changed something since this service started, as far as the record keeps them; absent where
      * that is not known.

@@ -186,6 +186,21 @@ describe("decisions on the voters' disks", () => {
     }).pipe(quietly, withVirtualTime)
   )
 
+  it.effect("are not told as empty after a restart", () =>
+    Effect.gen(function* () {
+      const { start, startAll } = yield* makeCluster
+      const agents = yield* startAll
+      const first = ({ decisions }) => Effect.map(Stream.runHead(decisions.changes), Option.getOrThrow)
+      for (const agent of agents) assert.deepStrictEqual((yield* first(agent)).drained, [])
+      yield* (yield* leaderOf(agents)).decisions.decide({ _tag: "drain", node: "x" })
+      for (const agent of agents) yield* agent.stop
+      const alone = yield* start("c")
+      assert.isTrue(Option.isNone(yield* Effect.timeoutOption(first(alone), "10 seconds")))
+      for (const agent of [yield* start("a"), yield* start("b"), alone])
+        assert.deepStrictEqual((yield* first(agent)).drained, ["x"])
+    }).pipe(quietly, withVirtualTime)
+  )
+
   it.effect("are not to be had from an election without fencing tokens", () =>
     Effect.gen(function* () {
       const layer = LeaderOverrides.layer.pipe(

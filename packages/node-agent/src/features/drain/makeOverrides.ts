@@ -28,7 +28,8 @@ export const makeOverrides = Effect.gen(function* () {
   const { interval } = (yield* CurrentConfig).membership
   const opened = yield* openDecisions
   const decisions = Result.getOrUndefined(opened)
-  const changes = decisions?.changes ?? Stream.empty
+  // An agent must respond also while no leader is known.
+  const changes = decisions?.localChanges ?? Stream.empty
   const current: Effect.Effect<Decided> = Effect.map(
     Stream.runHead(changes),
     Option.getOrElse(() => nothingDecided)
