@@ -1,22 +1,27 @@
 /**
- * `LeaseStore` in etcd 3.4 or newer, through its JSON gateway. A lease is a key whose create revision is the epoch and
- * whose version is `seq`.
+ * `LeaseStore` in etcd 3.4 or newer, through its JSON gateway. A lease is a key whose version is `seq`, and whose
+ * create revision plus an offset is the epoch.
  *
  * The key is not attached to an etcd lease: a slow former etcd leader may revoke the leases of live holders (etcd
  * #15247), which would cause two leaders. So the key outlives its holder, and contenders measure expiry by their own
  * clocks, as in every store. The user needs permission to read and write the keys under `prefix`.
  *
- * Epochs don't follow the clock here, because `leaseCompare` needs the revision. After a move from voters, whose terms
- * are far above any revision, a second key holds an offset that is added to the revisions.
+ * Each takeover raises the offset until the epoch has reached the clock. `leaseCompare` cannot know the offset, so a
+ * key beside the lease holds such an epoch for as long as the lease exists.
+ *
+ * A lease that has had a holder without an offset stays without one. A process of 2.0 may still take it, and its
+ * `leaseCompare` works only while the epoch is the revision.
  */
 import { checkOptions, duration, timeProblem, withDefault } from "@coterie/membership/internal/options"
 import { Effect, Layer, Schema } from "effect"
 
 import { EtcdAuth } from "../../engines/etcd/EtcdOptions.ts"
 import { EngineOrigin, EngineTls } from "../../engines/optionFields.ts"
-import { type Holder, type LeaseNote, LeaseStore, type TakeOver } from "../LeaseStore.ts"
+import { millisTermMin } from "../../leadership/core/clockTerm.ts"
+import { type Holder, LeaseStore, type TakeOver } from "../LeaseStore.ts"
 import { makeStoreCall } from "../storeCall.ts"
 import { makeEtcdGateway } from "./etcdGateway.ts"
+import { wasHeld } from "./etcdHistory.ts"
 import {
   encodeKey,
   encodeNoteKey,
@@ -25,6 +30,7 @@ import {
   epochIs,
   type EtcdCompare,
   holderIs,
+  textIs,
   versionIs
 } from "./etcdLease.ts"
 
@@ -42,7 +48,7 @@ export const EtcdLeaseOptions = Schema.Struct({
   tls: Schema.optionalKey(EngineTls),
   /** The prefix of the keys, 1 to 256 characters. Default `coterie/lease/`. */
   prefix: withDefault(Schema.NonEmptyString.check(Schema.isMaxLength(256)), defaultPrefix),
-  /** The timeout of a call to the store, which takes up to two requests. Default 2 s. */
+  /** The timeout of a call to the store, which takes a few requests. Default 2 s. */
   timeout: duration("2 seconds")
 }).check(Schema.makeFilter((options) => timeProblem(options)))
 
@@ -52,61 +58,74 @@ export const layerEtcd = (options: (typeof EtcdLeaseOptions)["~type.make.in"]): 
 
 /**
  * Returns a condition for an etcd transaction, which is true while the lease is held with the epoch `token`. Put it
- * under `compare`, and a deposed leader's transaction does nothing. `prefix` is the one in the store's options. It is
- * never true for a lease whose epochs a large `termsAbove` has shifted.
+ * under `compare`, and a deposed leader's transaction does nothing. `prefix` is the one in the store's options.
  */
 export const leaseCompare = (name: string, token: number, prefix: string = defaultPrefix): EtcdCompare =>
-  epochIs(encodeKey(prefix, name), token)
+  token < millisTermMin ? epochIs(encodeKey(prefix, name), token) : textIs(tokenKeyOf(prefix, name), String(token))
+
+const tokenKeyOf = (prefix: string, name: string): string => encodeNoteKey(prefix, name, "fencing-token")
 
 const make = Effect.fnUntraced(function* (options: typeof EtcdLeaseOptions.Type) {
   const during = makeStoreCall("etcd", options.timeout)
   const gateway = yield* makeEtcdGateway(options)
-  const keyOf = (name: string) => encodeKey(options.prefix, name)
-  /** By name: the offset of the lease as last read or taken, and the key that has the offset of the next one. */
-  const offsets = new Map<string, number>()
-  const shifts = new Map<string, LeaseNote | undefined>()
-  const revisionIs = (name: string, epoch: number) => epochIs(keyOf(name), epoch - (offsets.get(name) ?? 0))
+  const { prefix } = options
+  const keyOf = (name: string) => encodeKey(prefix, name)
+  const offsetKeyOf = (name: string) => encodeNoteKey(prefix, name, "epoch-offset")
+  /** By name: the last epochs that were read or taken, newest first. A late response must not displace the current one. */
+  const seen = new Map<string, ReadonlyArray<{ readonly epoch: number; readonly offset: number }>>()
+  const offsetOf = (name: string, epoch: number) => seen.get(name)?.find((known) => known.epoch === epoch)?.offset
+  const remember = (name: string, epoch: number, offset: number) => {
+    if (offsetOf(name, epoch) !== offset) seen.set(name, [{ epoch, offset }, ...(seen.get(name) ?? []).slice(0, 3)])
+  }
+  const revisionIs = (name: string, epoch: number) => epochIs(keyOf(name), epoch - (offsetOf(name, epoch) ?? 0))
   const heldBy = (name: string, { epoch, holder }: Holder) => [
     revisionIs(name, epoch),
     ...holderIs(keyOf(name), holder)
   ]
-  const shiftKeyOf = (name: string) => encodeNoteKey(options.prefix, name, "epoch-offset")
+  const remove = (name: string, conditions: ReadonlyArray<EtcdCompare>) =>
+    Effect.map(
+      gateway.change(keyOf(name), { [keyOf(name)]: undefined, [tokenKeyOf(prefix, name)]: undefined }, conditions),
+      (revision) => revision !== undefined
+    )
 
   const read = (name: string) =>
     Effect.map(gateway.read(keyOf(name)), (found) => {
-      if (found !== undefined) offsets.set(name, found.offset)
+      if (found !== undefined) remember(name, found.lease.epoch, found.offset)
       return found?.lease
     })
 
-  /** Most leases have no offset, so it is read only after an attempt has failed. */
-  const create = Effect.fnUntraced(function* (name: string, { holder, ttlMillis }: TakeOver) {
-    for (;;) {
-      const { text = "0", version = 0 } = shifts.get(name) ?? {}
-      const value = encodeValue(holder, ttlMillis, Number(text))
-      const revision = yield* gateway.create(keyOf(name), value, [versionIs(shiftKeyOf(name), version)])
-      if (revision !== undefined) {
-        offsets.set(name, Number(text))
-        return revision + Number(text)
-      }
-      shifts.set(name, yield* gateway.readNote(shiftKeyOf(name)))
-      if ((shifts.get(name)?.version ?? 0) === version) return undefined
-    }
+  /** Whether a lease that has no stored offset gets one. */
+  const shifts = Effect.fnUntraced(function* (name: string, { epochMin, epochsAbove = 0 }: TakeOver, revision: number) {
+    if (epochsAbove - revision > takeoversMax) return true
+    const [last] = seen.get(name) ?? []
+    if (last !== undefined) return last.offset > 0
+    return epochMin >= millisTermMin && !(yield* wasHeld(gateway, { name, prefix, revision }))
   })
 
-  /** An existing key is deleted first, so that the new one gets its own create revision. Both steps are conditional. */
+  /** An existing key is deleted first, so that the new one gets its own create revision. All steps are conditional. */
   const takeOver = Effect.fnUntraced(function* (name: string, claim: TakeOver) {
-    const { epochsAbove = 0, from, holder } = claim
-    if (from !== undefined) {
-      const removed = yield* gateway.remove(keyOf(name), [
-        revisionIs(name, from.epoch),
-        versionIs(keyOf(name), from.seq)
-      ])
-      if (!removed) return undefined
+    const { epochMin, epochsAbove = 0, from, holder, ttlMillis } = claim
+    const key = keyOf(name)
+    const [stored, revision] = yield* gateway.readNoteAndRevision(offsetKeyOf(name))
+    const isShifted = stored !== undefined || (yield* shifts(name, claim, revision))
+    const least = Math.max(epochMin, epochsAbove + 1, millisTermMin)
+    const offset = isShifted ? Math.max(Number(stored?.text ?? 0), least - (revision + 1)) : 0
+    if (from !== undefined && !(yield* remove(name, [revisionIs(name, from.epoch), versionIs(key, from.seq)])))
+      return undefined
+
+    const values = {
+      [key]: encodeValue(holder, ttlMillis, offset),
+      [tokenKeyOf(prefix, name)]: undefined,
+      ...(isShifted && { [offsetKeyOf(name)]: encodeText(String(offset)) })
     }
-    const epoch = yield* create(name, claim)
-    if (epoch !== undefined && epochsAbove - epoch > takeoversMax)
-      yield* gateway.write(shiftKeyOf(name), encodeText(String(epochsAbove)), heldBy(name, { holder, epoch }))
-    return epoch
+    const isAsRead = versionIs(offsetKeyOf(name), stored?.version ?? 0)
+    const created = yield* gateway.change(key, values, [epochIs(key, 0), isAsRead])
+    if (created === undefined) return undefined
+    const epoch = created + offset
+    remember(name, epoch, offset)
+    if (epoch < millisTermMin) return epoch
+    const token = { [tokenKeyOf(prefix, name)]: encodeText(String(epoch)) }
+    return (yield* gateway.change(key, token, heldBy(name, { holder, epoch }))) === undefined ? undefined : epoch
   })
 
   return LeaseStore.of({
@@ -114,7 +133,7 @@ const make = Effect.fnUntraced(function* (options: typeof EtcdLeaseOptions.Type)
     read: (name) => read(name).pipe(during("read")),
     takeOver: (name, claim) => takeOver(name, claim).pipe(during("takeOver")),
     renew: (name, by) => Effect.suspend(() => gateway.touch(keyOf(name), heldBy(name, by))).pipe(during("renew")),
-    release: (name, by) => Effect.suspend(() => gateway.remove(keyOf(name), heldBy(name, by))).pipe(during("release")),
+    release: (name, by) => Effect.suspend(() => remove(name, heldBy(name, by))).pipe(during("release")),
     notes: {
       read: (name, note) => gateway.readNote(encodeNoteKey(options.prefix, name, note)).pipe(during("readNote")),
       write: (name, note, { by, from, text }) => {
@@ -127,5 +146,5 @@ const make = Effect.fnUntraced(function* (options: typeof EtcdLeaseOptions.Type)
   })
 })
 
-/** A smaller gap is closed by taking the lease again and again, which keeps `leaseCompare` working. */
+/** A smaller gap is closed by taking the lease again and again, which keeps the `leaseCompare` of 2.0 working. */
 const takeoversMax = 1000

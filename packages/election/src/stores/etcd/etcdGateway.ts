@@ -10,7 +10,6 @@ import { batched } from "../batched.ts"
 import { makeEndpoints } from "../endpoints.ts"
 import type { LeaseNote, LeaseStoreError } from "../LeaseStore.ts"
 import {
-  epochIs,
   type EtcdCompare,
   type EtcdLease,
   leaseIn,
@@ -24,27 +23,42 @@ type Failure = LeaseStoreError["reason"]
 
 type Route = "/v3/kv/range" | "/v3/kv/txn"
 
+/** A key as of a revision; by default, as of now. */
+export interface PastKey {
+  readonly key: string
+  readonly revision?: number
+}
+
+/** Values by key; undefined deletes the key. */
+export type Values = Readonly<Record<string, string | undefined>>
+
 /** Requests to etcd; keys and values in base64. */
 export interface EtcdGateway {
   /** The lease as of now, linearizable. */
   read(key: string): Effect.Effect<EtcdLease | undefined, Failure>
   /** The note as of now, linearizable. */
   readNote(key: string): Effect.Effect<LeaseNote | undefined, Failure>
-  /** Creates the key unless it is there or a condition fails; returns its create revision. */
-  create(key: string, value: string, conditions: ReadonlyArray<EtcdCompare>): Effect.Effect<number | undefined, Failure>
+  /** The same, with the cluster's current revision. */
+  readNoteAndRevision(key: string): Effect.Effect<readonly [LeaseNote | undefined, number], Failure>
+  /** Whether one of the keys exists. */
+  hasAny(keys: ReadonlyArray<PastKey>): Effect.Effect<boolean | "compacted", Failure>
+  /** Changes keys that belong to the lease at `key`. Returns the revision, or undefined if a condition fails. */
+  change(
+    key: string,
+    values: Values,
+    conditions: ReadonlyArray<EtcdCompare>
+  ): Effect.Effect<number | undefined, Failure>
   /** Writes the key as it is, so that its version rises; false, and nothing done, unless the conditions hold. */
   touch(key: string, conditions: ReadonlyArray<EtcdCompare>): Effect.Effect<boolean, Failure>
   /** Writes the key; false, and nothing done, unless the conditions hold. */
   write(key: string, value: string, conditions: ReadonlyArray<EtcdCompare>): Effect.Effect<boolean, Failure>
-  /** Deletes the key; false, and nothing done, unless the conditions hold. */
-  remove(key: string, conditions: ReadonlyArray<EtcdCompare>): Effect.Effect<boolean, Failure>
 }
 
-/** A write to one key, if the conditions hold. */
+/** Writes that belong to one key, if the conditions hold. */
 interface Change {
   readonly key: string
   readonly compare: ReadonlyArray<EtcdCompare>
-  readonly operation: Readonly<Record<string, unknown>>
+  readonly operations: ReadonlyArray<Readonly<Record<string, unknown>>>
 }
 
 /** By default etcd takes 128 operations in a transaction, and 1.5 MiB in a request. A note has up to 32 KiB. */
@@ -69,7 +83,7 @@ export const makeEtcdGateway = Effect.fnUntraced(function* (options: {
     atMember(({ client, origin }) => client.ask(origin, { path, body, timeout, needsLeader: true })).pipe(
       Effect.mapError(failureOf)
     )
-  const { makeChange, range } = inBatches(ask)
+  const { hasAny, makeChange, range } = inBatches(ask)
   const change = makeChange()
   const renew = makeChange()
   const isDone = Effect.map((revision: number | undefined) => revision !== undefined)
@@ -77,17 +91,22 @@ export const makeEtcdGateway = Effect.fnUntraced(function* (options: {
   return {
     read: (key) => Effect.flatMap(range(key), leaseIn),
     readNote: (key) => Effect.map(range(key), noteIn),
-    create: (key, value, compare) =>
-      change({ key, compare: [epochIs(key, 0), ...compare], operation: { request_put: { key, value } } }),
+    readNoteAndRevision: (key) => Effect.map(range(key), (found) => [noteIn(found), found.header?.revision ?? 0]),
+    hasAny,
+    change: (key, values, compare) => change({ key, compare, operations: operationsOf(values) }),
     touch: (key, compare) =>
-      renew({ key, compare, operation: { request_put: { key, ignore_value: true } } }).pipe(
+      renew({ key, compare, operations: [{ request_put: { key, ignore_value: true } }] }).pipe(
         Effect.provideService(IsUrgent, true),
         isDone
       ),
-    write: (key, value, compare) => isDone(change({ key, compare, operation: { request_put: { key, value } } })),
-    remove: (key, compare) => isDone(change({ key, compare, operation: { request_delete_range: { key } } }))
+    write: (key, value, compare) => isDone(change({ key, compare, operations: operationsOf({ [key]: value }) }))
   } satisfies EtcdGateway
 })
+
+const operationsOf = (values: Values): Change["operations"] =>
+  Object.entries(values).map(([key, value]) =>
+    value === undefined ? { request_delete_range: { key } } : { request_put: { key, value } }
+  )
 
 /** `range` reads a key. A change gives the revision that it made, or undefined when a condition did not hold. */
 const inBatches = (ask: (path: Route, body: Readonly<Record<string, unknown>>) => Effect.Effect<string, Failure>) => {
@@ -117,7 +136,7 @@ const inBatches = (ask: (path: Route, body: Readonly<Record<string, unknown>>) =
   const changeKeys = (changes: ReadonlyArray<Change>) =>
     Effect.map(
       all(
-        changes.map(({ compare, operation }) => ({ request_txn: { compare, success: [operation] } })),
+        changes.map(({ compare, operations }) => ({ request_txn: { compare, success: operations } })),
         readTransactions,
         countedPut(changes)
       ),
@@ -125,7 +144,20 @@ const inBatches = (ask: (path: Route, body: Readonly<Record<string, unknown>>) =
         responses.map(({ response_txn }) => (response_txn.succeeded === true ? header.revision : undefined))
     )
 
+  const hasAny: EtcdGateway["hasAny"] = (keys) =>
+    all(
+      keys.map(({ key, revision = 0 }) => ({ request_range: { key, revision: String(revision), count_only: true } })),
+      readRanges
+    ).pipe(
+      Effect.map(({ responses }) => responses.some(({ response_range: { count = 0 } }) => count > 0)),
+      Effect.catchIf(
+        (failure) => failure._tag === "ProtocolViolation" && failure.detail.includes("has been compacted"),
+        () => Effect.succeed("compacted" as const)
+      )
+    )
+
   return {
+    hasAny,
     range: batched(readKeys, { sizeMax }),
     // etcd checks all conditions before the first write, so two changes of one key would both succeed.
     makeChange: () => batched(changeKeys, { sizeMax, keyOf: ({ key }) => key })
@@ -137,7 +169,7 @@ const inBatches = (ask: (path: Route, body: Readonly<Record<string, unknown>>) =
  * count a put in the branch that never runs.
  */
 const countedPut = (changes: ReadonlyArray<Change>): ReadonlyArray<object> => {
-  const put = changes.find(({ operation }) => "request_put" in operation)
+  const put = changes.find(({ operations }) => operations.some((operation) => "request_put" in operation))
   return put === undefined ? [] : [{ request_put: { key: put.key } }]
 }
 

@@ -42,6 +42,14 @@ export const epochIs = (key: string, epoch: number): EtcdCompare => ({
   create_revision: String(epoch)
 })
 
+/** The key is there, and has this value. */
+export const textIs = (key: string, plain: string): EtcdCompare => ({
+  key,
+  target: "VALUE",
+  result: "EQUAL",
+  value: base64(plain)
+})
+
 /** The key was written as often as this since it was created. */
 export const versionIs = (key: string, version: number): EtcdCompare => ({
   key,
@@ -67,7 +75,11 @@ const Keys = Schema.Array(
     value: Schema.String.check(Schema.isMaxLength(49_152))
   })
 ).check(Schema.isMaxLength(1))
-const Range = Schema.Struct({ kvs: Schema.optionalKey(Keys) })
+const Range = Schema.Struct({
+  header: Schema.optionalKey(Schema.Struct({ revision: Count })),
+  kvs: Schema.optionalKey(Keys),
+  count: Schema.optionalKey(Count)
+})
 const Ranges = Schema.Struct({ responses: Schema.Array(Schema.Struct({ response_range: Range })) })
 const Transactions = Schema.Struct({
   header: Schema.Struct({ revision: Count }),

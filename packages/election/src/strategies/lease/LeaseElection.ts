@@ -13,6 +13,7 @@ import { checkOptions } from "@coterie/membership/internal/options"
 import { Clock, Duration, Effect, Layer, Option, Random, Scope } from "effect"
 
 import { Election, type Leadership } from "../../Election.ts"
+import { inSeconds } from "../../leadership/core/clockTerm.ts"
 import { makeLeadershipNews } from "../../leadership/leadershipNews.ts"
 import { preferWorkers } from "../../leadership/preferWorkers.ts"
 import { mustLead, refuseTransfer, stepDownAtClose, uninterrupted } from "../../leadership/resign.ts"
@@ -61,6 +62,7 @@ const takePart = Effect.fnUntraced(function* (options: typeof LeaseElectionOptio
 
 const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.Type) {
   const { self, termsAbove = 0 } = options
+  const smallTermsAbove = inSeconds(termsAbove)
   const timing = timingOf(options)
   const given = yield* LeaseStore
   const { standAside, store } = withStandAside(withEpochsAbove(given, termsAbove), options.ttl)
@@ -76,15 +78,15 @@ const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.T
     remaining: (term) => timeOf(leaseLeftMillis(term)),
     termIsFencingToken: true,
     smallTerm: (term): Effect.Effect<number | undefined> =>
-      drawSmallTerm(store, options.name, { holder, epoch: term }, termsAbove),
+      drawSmallTerm(store, options.name, { holder, epoch: term }, smallTermsAbove),
     smallTermAbove: (term, floor): Effect.Effect<number | undefined> =>
-      drawSmallTerm(store, options.name, { holder, epoch: term }, Math.max(floor, termsAbove)),
+      drawSmallTerm(store, options.name, { holder, epoch: term }, Math.max(floor, smallTermsAbove)),
     grants: {
       earlier: () =>
         // The leaders below `termsAbove` kept their records elsewhere.
         Effect.map(readGrants(store, options.name, 2 * timing.ttlMillis), (earlier) =>
           earlier?.smallTerm === 0 && termsAbove > 0
-            ? { ...earlier, smallTerm: termsAbove, isComplete: false }
+            ? { ...earlier, smallTerm: smallTermsAbove, isComplete: false }
             : earlier
         ),
       record: (epoch, smallTerm, lasting) =>

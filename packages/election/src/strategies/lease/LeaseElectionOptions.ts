@@ -36,10 +36,7 @@ export const LeaseElectionOptions = Schema.Struct({
   cooldown: Schema.optionalKey(Time),
   /** How long a leader that resigns keeps renewing its lease while its work is ending. Default 10 s. */
   drain: duration(10_000),
-  /**
-   * This node leads only in terms above this one, such as the last term of an earlier election. On etcd, which chooses
-   * the terms, the first leader takes the lease repeatedly until they are high enough. Default 0.
-   */
+  /** This node leads only in terms above this one, such as the last term of an earlier election. Default 0. */
   termsAbove: Schema.optionalKey(Schema.Natural),
   /**
    * How long a leader continues without the store while all its followers confirm it: above `ttl`, up to 1 day. It

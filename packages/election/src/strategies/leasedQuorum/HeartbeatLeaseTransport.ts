@@ -64,6 +64,7 @@ const Messages = Schema.Array(
       asker: run,
       ...claiming,
       wasBlank: Schema.optionalKey(Schema.Boolean),
+      allowsLeap: Schema.optionalKey(Schema.Boolean),
       doubtsList: Schema.optionalKey(Schema.Boolean),
       votesAsBefore: Schema.optionalKey(Schema.Boolean),
       lastVote: Schema.optionalKey(Schema.Union([Schema.Literal(""), ElectionConfig])),

@@ -17,6 +17,7 @@ import { Duration, Effect, Layer, Option, Scope, Stream } from "effect"
 import { quorumSize } from "../../core/quorumSize.ts"
 import { Election, TransferRefused } from "../../Election.ts"
 import { ChangingVoters, type ListedVoters } from "../../leadership/ChangingVoters.ts"
+import { inSeconds } from "../../leadership/core/clockTerm.ts"
 import { keepPolling } from "../../leadership/keepPolling.ts"
 import type { EarlierGrants } from "../../leadership/LeaderLease.ts"
 import { makeLeadershipNews } from "../../leadership/leadershipNews.ts"
@@ -144,7 +145,7 @@ const vote = Effect.fnUntraced(function* (options: typeof LeasedQuorumOptions.Ty
       Effect.map(node.query(leaseLeftMillis(term)), Duration.millis),
     termIsFencingToken: true,
     continues: (term): Effect.Effect<number | undefined> => node.query(continuedEpoch(term)),
-    smallTerm: Effect.succeed,
+    smallTerm: (term) => Effect.succeed(inSeconds(term)),
     grants: {
       earlier: (term): Effect.Effect<EarlierGrants | undefined> => readLasting(node, term),
       record: (term, _, lasting): Effect.Effect<true | undefined> =>

@@ -3,7 +3,9 @@
  * are valid.
  */
 import { quorumSize } from "../../../core/quorumSize.ts"
+import { termAfter } from "../../../leadership/core/clockTerm.ts"
 import { isLive } from "../../../leadership/core/liveness.ts"
+import { mayLeap } from "./leapToMillis.ts"
 import { activeGrant, decideGrant } from "./leaseAcceptor.ts"
 import {
   type Bid,
@@ -150,7 +152,7 @@ export const openBid = (
   state: LeasedQuorumState,
   nowMillis: number
 ): readonly [LeasedQuorumState, Bid, ReadonlyArray<LeasedQuorumEffect>] => {
-  const epoch = Math.max(state.highestEpoch, state.acceptor.promised, state.epochMin - 1) + 1
+  const epoch = termAfter(Math.max(state.highestEpoch, state.acceptor.promised), state.epochMin, mayLeap(state))
   const message = request(state, "bid", epoch, nowMillis)
   const [next, verdict] = vote(state, state.self, message, nowMillis)
   const votes: Votes = new Map(verdict === "granted" ? [[state.self, nowMillis]] : [])

@@ -87,6 +87,8 @@ export type LeaseAnswer = Claiming & {
   readonly waitsFor?: string
   /** The acceptor had no promise when it first heard from the process that asks. */
   readonly wasBlank?: boolean
+  /** See `leapToMillis.ts`. */
+  readonly allowsLeap?: boolean
   /** The acceptor has a `listDoubt`. */
   readonly doubtsList?: boolean
   /** The acceptor has other settings, but still votes under the asker's. */

@@ -6,6 +6,7 @@
  * by its own clock it stops before any acceptor may vote for another node. The epoch increases with every leader, and
  * is the fencing token.
  */
+import { inSeconds } from "../../../leadership/core/clockTerm.ts"
 import { hearConfig } from "../../../leadership/core/otherConfigs.ts"
 import { hearWhileBlank, learnEarlier, withAwaited } from "./blankVoter.ts"
 import { doubtList, hearWhileInDoubt, withDoubt } from "./changedList.ts"
@@ -18,6 +19,7 @@ import {
   votesAsBefore
 } from "./earlierSettings.ts"
 import { predecessorLeftMillis, rivalOf, sameRuns, twoRuns, votes } from "./incarnations.ts"
+import { allowsLeap, firstAllowing, hearOfLeap } from "./leapToMillis.ts"
 import {
   acceptRelease,
   activeGrant,
@@ -98,6 +100,7 @@ export const startLeasedQuorum = (options: {
     lastingMillis: 0,
     lastingAt: { epoch: 0, voters: new Map() },
     epochMin: 0,
+    allowingLeap: firstAllowing(options.self, options.promised, options.voted),
     highestEpoch: options.promised,
     spentEpoch: 0,
     openSinceMillis: undefined,
@@ -184,7 +187,7 @@ const received = (before: LeasedQuorumState, from: string, message: LeaseMessage
   const asksForClaim = message._tag === "Request" && message.settings !== undefined && from !== before.self
   if (!isMember && !asksForClaim)
     return [message._tag === "Release" ? withdrawClaim(before, from, message) : before, nothing]
-  if (epochIn(message) - before.highestEpoch > epochLeapMax)
+  if (inSeconds(epochIn(message)) - inSeconds(before.highestEpoch) > epochLeapMax)
     return [before, [{ _tag: "Ignored", from, epoch: epochIn(message) }]]
   // An answer has no hash, and its sender may not list this node, and so never send it a request.
   const told = message._tag === "Answer" ? message.settings : undefined
@@ -197,7 +200,7 @@ const received = (before: LeasedQuorumState, from: string, message: LeaseMessage
     isMember && message._tag === "Answer"
       ? standBackIfUnlisted(learnEarlier(claimed, message), message, nowMillis)
       : claimed
-  const informed = isMember ? hearWhileInDoubt(taught, from, message) : taught
+  const informed = isMember ? hearWhileInDoubt(hearOfLeap(taught, from, message), from, message) : taught
   const agrees =
     message._tag === "Request"
       ? message.config === before.config
@@ -422,6 +425,7 @@ const answerTo = (
     ...(waitsFor === undefined ? {} : { waitsFor }),
     ...(yields ? { yields } : {}),
     ...(state.heardWhileBlank.get(from) === asked.run && asked.kind === "query" && { wasBlank: true }),
+    ...(allowsLeap(state) && { allowsLeap: true }),
     ...(listDoubt !== undefined && { doubtsList: true }),
     ...(lastVote !== undefined && { lastVote }),
     ...(isAsBefore && hasWaited && { votesAsBefore: true }),

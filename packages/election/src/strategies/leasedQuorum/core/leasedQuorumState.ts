@@ -143,6 +143,8 @@ export interface LeasedQuorumState {
   readonly lastingAt: { readonly epoch: number; readonly voters: ReadonlyMap<string, number | undefined> }
   /** No bid is for a lower epoch: see `clockTerm.ts`. */
   readonly epochMin: number
+  /** The voters that allow epochs in milliseconds: see `leapToMillis.ts`. */
+  readonly allowingLeap: ReadonlySet<string>
   /** Highest epoch heard of anywhere. */
   readonly highestEpoch: number
   /**

@@ -1,4 +1,5 @@
 /** Which agents vote after the loss of a majority: rule 7 of `@coterie/election/internal/core/voterList`. */
+import { millisTermMin } from "@coterie/election/internal/core/clockTerm"
 import { holdsVote } from "@coterie/election/internal/core/voterList"
 import { listed, quorumSize } from "@coterie/election/rules"
 
@@ -85,7 +86,8 @@ export const recoveredList = (
   survivors: ReadonlyArray<Survivor>,
   random: number
 ): AgentList => {
-  const term = Math.max(...survivors.map(({ highest }) => highest)) + leap + Math.floor(random * leap)
+  const last = Math.max(...survivors.map(({ highest }) => highest))
+  const term = last + (leap + Math.floor(random * leap)) * (last < millisTermMin ? 1 : 1000)
   // A configuration need not list its own agent.
   const unlisted = survivors.filter(
     ({ id }) => voters.some((voter) => voter.id === id) && before.peers.every((peer) => peer.id !== id)
