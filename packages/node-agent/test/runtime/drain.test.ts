@@ -102,7 +102,8 @@ describe("agents that are all stopped at once", () => {
       assert.strictEqual((yield* leader.election.leadership).term, term)
       yield* Effect.forEach(agents, ({ scope }) => Scope.close(scope, Exit.void), atOnce)
       const terms = yield* Effect.forEach(agents, ({ election }) => election.leadership)
-      assert.isAtMost(Math.max(...terms.map((last) => last.term)), term + 1)
+      // Each election adds a second.
+      assert.isAtMost(Math.max(...terms.map((last) => last.term)), term + 1000)
     }).pipe(Effect.scoped, quietly)
   )
 })

@@ -53,7 +53,7 @@ it.effect("a majority that was only cut off gives way, with its tokens and its d
     yield* says("pause --for 24h", /^0: /)
     const ours = yield* request("/leader")
     const theirs = yield* request("/leader", { at: "n2" })
-    assert.isAbove(ours.term, theirs.term + 1_000_000)
+    assert.isAbove(ours.term, theirs.term + 1_000_000 * 1000)
 
     reconnect()
     for (const id of three) {
