@@ -12,8 +12,11 @@ type AST = SchemaAST.AST
 const closed = Schema.Struct({ "\0": Schema.optionalKey(Schema.Never) }).ast
 
 /** Effect has no public function that maps the children of a node. */
-const copy = <A extends AST>(ast: A, changes: Partial<A>): AST =>
-  Object.assign(Object.create(Object.getPrototypeOf(ast)), ast, changes)
+const copy = <A extends AST>(ast: A, changes: Partial<A>): AST => {
+  const changed = { ...ast, ...changes }
+  Reflect.setPrototypeOf(changed, Reflect.getPrototypeOf(ast))
+  return changed
+}
 
 const closeChildren = (ast: AST): AST => {
   if (SchemaAST.isUnion(ast)) return copy(ast, { types: ast.types.map(close) })

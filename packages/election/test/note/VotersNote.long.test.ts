@@ -12,6 +12,7 @@ class Limit extends Context.Service<Limit, LeaderDocument<number>>()(
   "@coterie/election/test/note/VotersNote.long.test/Limit"
 ) {}
 
+const document = () => Layer.effect(Limit, LeaderDocument.make({ name: "limit", schema: Schema.Int, initial: 0 }))
 const current = Limit.use((limit) => limit.current)
 const set = (value) => Limit.use(({ update }) => update(() => value))
 
@@ -20,7 +21,6 @@ const test = (name, body) =>
     Effect.gen(function* () {
       const folder = yield* temporaryFolder
       const fileOf = (node) => join(folder, `${node}.json`)
-      const document = () => Layer.effect(Limit, LeaderDocument.make({ name: "limit", schema: Schema.Int, initial: 0 }))
       const layer = (node) => Layer.provide(document(), VotersNote.layer({ file: fileOf(node) }))
       const cluster = yield* TestCluster.make({ layer, timeout: "10 minutes" })
       const untilHasFile = (node) => cluster.until(Effect.sync(() => existsSync(fileOf(node))))

@@ -99,6 +99,8 @@ const leaderOf = (agents: ReadonlyArray<Agent>) =>
     Effect.map(([leader]) => leader ?? assert.fail("no leader"))
   )
 
+const firstTold = ({ decisions }) => Effect.map(Stream.runHead(decisions.changes), Option.getOrThrow)
+
 const quietly = Effect.provideService(References.MinimumLogLevel, "None")
 
 /** An agent on its own beside a store. */
@@ -190,14 +192,13 @@ describe("decisions on the voters' disks", () => {
     Effect.gen(function* () {
       const { start, startAll } = yield* makeCluster
       const agents = yield* startAll
-      const first = ({ decisions }) => Effect.map(Stream.runHead(decisions.changes), Option.getOrThrow)
-      for (const agent of agents) assert.deepStrictEqual((yield* first(agent)).drained, [])
+      for (const agent of agents) assert.deepStrictEqual((yield* firstTold(agent)).drained, [])
       yield* (yield* leaderOf(agents)).decisions.decide({ _tag: "drain", node: "x" })
       for (const agent of agents) yield* agent.stop
       const alone = yield* start("c")
-      assert.isTrue(Option.isNone(yield* Effect.timeoutOption(first(alone), "10 seconds")))
+      assert.isTrue(Option.isNone(yield* Effect.timeoutOption(firstTold(alone), "10 seconds")))
       for (const agent of [yield* start("a"), yield* start("b"), alone])
-        assert.deepStrictEqual((yield* first(agent)).drained, ["x"])
+        assert.deepStrictEqual((yield* firstTold(agent)).drained, ["x"])
     }).pipe(quietly, withVirtualTime)
   )
 
