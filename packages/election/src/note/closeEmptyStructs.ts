@@ -13,6 +13,7 @@ const closed = Schema.Struct({ "\0": Schema.optionalKey(Schema.Never) }).ast
 
 /** Effect has no public function that maps the children of a node. */
 const copy = <A extends AST>(ast: A, changes: Partial<A>): AST => {
+  // oxlint-disable-next-line typescript/no-misused-spread -- the next line restores the prototype
   const changed = { ...ast, ...changes }
   Reflect.setPrototypeOf(changed, Reflect.getPrototypeOf(ast))
   return changed
