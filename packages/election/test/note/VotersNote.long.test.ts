@@ -16,7 +16,7 @@ const document = () => Layer.effect(Limit, LeaderDocument.make({ name: "limit", 
 const current = Limit.use((limit) => limit.current)
 const set = (value) => Limit.use(({ update }) => update(() => value))
 
-const test = (name, body) =>
+const test = (name, body: (voters) => Generator<Effect.Effect<unknown>>) =>
   it.effect(name, () =>
     Effect.gen(function* () {
       const folder = yield* temporaryFolder

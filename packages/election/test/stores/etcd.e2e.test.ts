@@ -18,7 +18,7 @@ for (const { available, name: version, program } of requireVersions("etcd", "tok
         const holds = (name, token) =>
           Effect.map(ask("txn", { compare: [leaseCompare(name, token)] }), ({ succeeded }) => succeeded === true)
         /** A new process. One of 2.0 ignores the time of day. */
-        const take = Effect.fnUntraced(function* (name, epochMin) {
+        const take = Effect.fnUntraced(function* (name: string, epochMin: number) {
           const store = Context.get(yield* Layer.build(layerEtcd({ urls, timeout: "20 seconds" })), LeaseStore)
           const from = yield* store.read(name)
           const epoch = yield* store.takeOver(name, { from, holder: "a#1", ttlMillis: 5000, epochMin })

@@ -99,7 +99,7 @@ const leaderOf = (agents: ReadonlyArray<Agent>) =>
     Effect.map(([leader]) => leader ?? assert.fail("no leader"))
   )
 
-const firstTold = ({ decisions }) => Effect.map(Stream.runHead(decisions.changes), Option.getOrThrow)
+const firstTold = ({ decisions }: Agent) => Effect.map(Stream.runHead(decisions.changes), Option.getOrThrow)
 
 const quietly = Effect.provideService(References.MinimumLogLevel, "None")
 

@@ -2,7 +2,13 @@ import { assert, describe, it } from "@effect/vitest"
 import { Clock, Duration, Effect, Layer, Logger } from "effect"
 import { TestClock } from "effect/testing"
 
-import { HeartbeatLeaseTransport, LeasedQuorumElection, LeaderLease, PromiseStore } from "../../../src/index.ts"
+import {
+  type Election,
+  HeartbeatLeaseTransport,
+  LeasedQuorumElection,
+  LeaderLease,
+  PromiseStore
+} from "../../../src/index.ts"
 import { LeaseTransport } from "../../../src/strategies/leasedQuorum/LeaseTransport.ts"
 import { ElectionWorld } from "../../../src/testing/index.ts"
 import { heartbeatElectionWorld } from "../../support/heartbeatElectionWorld.ts"
@@ -15,7 +21,7 @@ const pass = (time) =>
   ElectionWorld.use((world) => Effect.repeat(world.advance(Duration.millis(100)), { times: 10 * time - 1 }))
 
 /** The voters in `old` drop the field that 2.0 does not send. */
-const test = (name, body) =>
+const test = (name, body: (voters) => Generator<Effect.Effect<unknown>>) =>
   it.effect(name, () => {
     const files = new Map()
     const old = new Set()
@@ -38,7 +44,7 @@ const test = (name, body) =>
       )
     return Effect.gen(function* () {
       const world = yield* ElectionWorld
-      const running = new Map()
+      const running = new Map<string, Election["Service"]>()
       const start = (id) => Effect.map(world.start(id), (election) => running.set(id, election))
       const leader = Effect.map(
         Effect.suspend(() => Effect.filter(running.values(), (election) => election.isLeader)),
@@ -51,7 +57,7 @@ const test = (name, body) =>
         const voted = { voters: ids, leaseMillis: 1000, listVersion: 0, lastingMillis }
         for (const id of ids) files.set(id, { promised: seconds, voted })
       }
-      const restart = Effect.fnUntraced(function* (id, isWiped) {
+      const restart = Effect.fnUntraced(function* (id: string, isWiped: boolean) {
         yield* world.crash(id)
         if (isWiped) files.delete(id)
         old.delete(id)
