@@ -5,7 +5,7 @@ import { Option, Schema } from "effect"
 import { type Attempt, type NoAnswer, type Reply } from "./Attempt.ts"
 import { readContext, writeContext } from "./callContext.ts"
 import { addFrame, type Batch, readFrame, writeBatch } from "./frames.ts"
-import { decodeValue, hasNotes, withoutJsonNotes } from "./values.ts"
+import { decodeValue, hasNotes, isJson, withoutJsonNotes } from "./values.ts"
 
 const Request = Schema.Struct({
   name: Schema.String,
@@ -25,14 +25,14 @@ type Response = typeof Response.Type
 
 const decodeRequest = Schema.decodeUnknownOption(Request)
 const decodeResponse = Schema.decodeUnknownSync(Response)
-const isJson = Schema.is(Schema.Json)
+const fitsJson = (value: unknown): value is Schema.Json => isJson(value)
 
 export const writeRequest = (attempt: Attempt): Schema.Json => {
   const { key, name, question, shard, waitMillis } = attempt
   const context = writeContext(attempt)
   const value = decodeValue(question)
   const head = { name, shard, key, waitMillis, ...(context.length > 0 && { context }) }
-  if (isJson(value) && !hasNotes(question)) return { ...head, question: value }
+  if (fitsJson(value) && !hasNotes(question)) return { ...head, question: value }
   return { ...head, encoded: Buffer.from(withoutJsonNotes(question)).toString("base64") }
 }
 

@@ -6,6 +6,9 @@
  *
  * The notes of an `Annotated` follow its value. In JSON they are a second line. In V8's format they are where V8 does
  * not look for more: the bytes of the value, those of the notes, the length of the notes (4 bytes), and `notesMark`.
+ *
+ * V8 drops the fields of an error. A value with errors is therefore followed in the same way by a second copy, which
+ * has those fields beside it, and by `errorsMark`. A reader that does not know the mark takes the first copy.
  */
 import { inspect } from "node:util"
 import { deserialize, serialize } from "node:v8"
@@ -13,6 +16,7 @@ import { deserialize, serialize } from "node:v8"
 import { Predicate } from "effect"
 
 import { Annotated } from "./Annotated.ts"
+import { checkCopy, errorFields, type ErrorFields } from "./checkCopy.ts"
 
 /** JSON text, or the bytes of `v8.serialize`. */
 export type Encoded = string | Uint8Array
@@ -41,13 +45,14 @@ export const isJsonPrimitive = (value: unknown): boolean =>
     : typeof value === "string" || typeof value === "boolean" || value === null
 
 const notesMark = Buffer.from("\0coterie:notes:1")
+const errorsMark = Buffer.from("\0coterie:errors:1")
 
 /** Encodes a value. Throws when it cannot be copied, or is too large. */
 export const encodeValue = (value: unknown): Encoded => {
   if (value instanceof Annotated && value.notes === undefined) return encodeValue(value.value)
   if (roomAfter(value, smallSize) >= 0) return JSON.stringify(value)
   const encoded =
-    value instanceof Annotated ? (stringifyWithNotes(value) ?? serializeWithNotes(value)) : serialize(value)
+    value instanceof Annotated ? (stringifyWithNotes(value) ?? serializeWithNotes(value)) : serializeWhole(value)
   if (encoded.length <= encodedBytesMax) return encoded
   throw new RangeError(`it has ${encoded.length} bytes, and the limit is 16 MiB`)
 }
@@ -63,32 +68,60 @@ const stringifyWithNotes = ({ notes, value }: Annotated): string | undefined => 
 export const withoutJsonNotes = (encoded: Encoded): Encoded =>
   typeof encoded === "string" && hasNotes(encoded) ? serializeWithNotes(decodeAnnotated(encoded)) : encoded
 
-const serializeWithNotes = ({ notes, value }: Annotated): Uint8Array => {
-  const bytes = serialize(notes)
+const serializeWithNotes = ({ notes, value }: Annotated): Uint8Array =>
+  append(serializeWhole(value), serializeWhole(notes), notesMark)
+
+const serializeWhole = (value: unknown): Uint8Array => {
+  const errors = checkCopy(value)
+  return errors.length === 0 ? serialize(value) : append(serialize(value), serialize([value, errors]), errorsMark)
+}
+
+const deserializeWhole = (bytes: Uint8Array): unknown => {
+  // Typed arrays in the result are views of the input, which must therefore be shared with nothing.
+  if (!endsWith(bytes, errorsMark)) return deserialize(new Uint8Array(bytes))
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- Only `serializeWhole` writes the mark.
+  const [value, errors] = deserialize(new Uint8Array(split(bytes, errorsMark)[1])) as [unknown, Array<ErrorFields>]
+  for (const [error, fields] of errors)
+    setFields(
+      error,
+      fields.filter(([name, field]) => Reflect.get(error, name) !== field)
+    )
+  return value
+}
+
+const append = (first: Uint8Array, second: Uint8Array, mark: Buffer): Uint8Array => {
   const length = Buffer.alloc(4)
-  length.writeUInt32BE(bytes.length)
-  return Buffer.concat([serialize(value), bytes, length, notesMark])
+  length.writeUInt32BE(second.length)
+  return Buffer.concat([first, second, length, mark])
+}
+
+const endsWith = (bytes: Uint8Array, mark: Buffer): boolean =>
+  bytes.at(-1) === mark.at(-1) && mark.equals(bytes.subarray(-mark.length))
+
+/** The two parts that `append` has joined. */
+const split = (bytes: Uint8Array, mark: Buffer): readonly [Uint8Array, Uint8Array] => {
+  const end = bytes.length - mark.length - 4
+  const start = end - Buffer.from(bytes.subarray(end)).readUInt32BE()
+  return [bytes.subarray(0, start), bytes.subarray(start, end)]
 }
 
 /** Decodes a value, without its notes. Throws on bytes of a V8 with a newer format. */
 export const decodeValue = (encoded: Encoded): unknown => {
-  // Typed arrays in the result are views of the input, which must therefore be shared with nothing.
-  if (typeof encoded !== "string") return deserialize(new Uint8Array(encoded))
+  if (typeof encoded !== "string") return deserializeWhole(hasNotes(encoded) ? split(encoded, notesMark)[0] : encoded)
   const end = encoded.indexOf("\n")
   return JSON.parse(end < 0 ? encoded : encoded.slice(0, end))
 }
 
 export const hasNotes = (encoded: Encoded): boolean =>
-  typeof encoded === "string" ? encoded.includes("\n") : notesMark.equals(encoded.subarray(-notesMark.length))
+  typeof encoded === "string" ? encoded.includes("\n") : endsWith(encoded, notesMark)
 
 /** Decodes a value and its notes. */
 export const decodeAnnotated = (encoded: Encoded): Annotated => {
   if (!hasNotes(encoded)) return new Annotated(decodeValue(encoded))
   if (typeof encoded === "string")
     return new Annotated(decodeValue(encoded), JSON.parse(encoded.slice(encoded.indexOf("\n"))))
-  const end = encoded.length - notesMark.length - 4
-  const start = end - Buffer.from(encoded.subarray(end)).readUInt32BE()
-  return new Annotated(decodeValue(encoded.subarray(0, start)), decodeValue(encoded.subarray(start, end)))
+  const [value, notes] = split(encoded, notesMark)
+  return new Annotated(deserializeWhole(value), deserializeWhole(notes))
 }
 
 /** A copy of a value as if it had travelled. Throws as `encodeValue` does. */
@@ -119,7 +152,8 @@ const roomAfterMembers = (value: object, room: number, depth: number): number =>
   const prototype: unknown = Object.getPrototypeOf(value)
   if (prototype === Array.prototype && Array.isArray(value)) {
     for (let index = 0; index < value.length && left >= 0; index++) left = roomAfter(value[index], left, depth)
-    return left
+    // JSON drops an array's other fields, such as those of a regular expression's match.
+    return left >= 0 && Object.keys(value).length === value.length ? left : -1
   }
   if (prototype !== Object.prototype) return -1
   for (const key in value) {
@@ -128,9 +162,6 @@ const roomAfterMembers = (value: object, room: number, depth: number): number =>
   }
   return left
 }
-
-/** Copied from an error even where they are inherited or not enumerable. */
-const errorFields = ["name", "message", "stack", "cause", "_tag", "code", "data"]
 
 /** An error's message and stack are cut to this many characters. */
 const errorTextMax = 65_536
@@ -168,9 +199,12 @@ export const decodeAnnotatedThrown = (encoded: Encoded): Annotated => {
 
 const thrownOf = (decoded: unknown): unknown => {
   if (Predicate.hasProperty(decoded, "value")) return decoded.value
-  const error = new Error()
-  const fields: ReadonlyArray<[string, unknown]> =
+  const fields: ErrorFields[1] =
     Predicate.hasProperty(decoded, "fields") && Array.isArray(decoded.fields) ? decoded.fields : []
+  return setFields(new Error(), fields)
+}
+
+const setFields = (error: Error, fields: ErrorFields[1]): Error => {
   for (const [name, value] of fields) {
     const enumerable = !["message", "stack", "cause"].includes(name)
     Object.defineProperty(error, name, { value, enumerable, writable: true, configurable: true })

@@ -135,7 +135,7 @@ const instanceToPlain = (value: unknown, place: Place, walk: Walk): Replaced => 
   walk.mayDiffer ||= symbol !== undefined
   if (symbol !== undefined) return { plain: symbol, instances: [symbolName] }
   const form = place.forms.find(({ is }) => is(value))
-  // As the `cause` of an error often is. It arrives as `structuredClone` copies it.
+  // As the `cause` of an error often is. It arrives as an `Error` with its fields.
   if (form === undefined && types.isNativeError(value)) {
     walk.mayDiffer = true
     return { plain: value, instances: {} }
@@ -214,7 +214,7 @@ const haveSameKeys = (one: Members, other: Members): boolean => {
 const keysOf = (value: Members): Iterable<string | number> => (Array.isArray(value) ? value.keys() : Object.keys(value))
 
 const shallowCopy = (value: Members): Record<string, unknown> =>
-  Array.isArray(value) ? (value.slice() as {}) : { ...value }
+  Array.isArray(value) ? Object.assign(value.slice() as {}, value) : { ...value }
 
 /** A copy in which the members that have a note are changed. */
 const changeMembers = <Note>(

@@ -172,7 +172,7 @@ describe("runShards refuses", () => {
     [{ standbys: 1 }, "standbys needs the option state"],
     [{ state, run: undefined }, "state needs the option run"],
     [{ state, shards: 4097 }, "at most 4096"],
-    [{ state: { ...state, fenced: () => {} } }, "optionally fence, read and close"],
+    [{ state: { ...state, fenced: () => {} } }, "state.fenced is not an option"],
     [{ state, standbys: -1 }, "standbys"]
   ] as const)("%j", ([options, message]) =>
     expect(
