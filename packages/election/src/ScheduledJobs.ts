@@ -134,7 +134,10 @@ const runOnce = <E, R>(jobs: Jobs, options: RunOnceOptions, job: Effect.Effect<u
           signal.addEventListener("abort", () => resume(interrupted))
         )
         // Without the election and the store of the tick, which would hide the program's own.
-        const own = Effect.setContext(Effect.provideService(job, LeaderLease, lease), services)
+        const own = Effect.setContext(
+          Effect.provideService(Effect.withErrorReporting(job, { defectsOnly: true }), LeaderLease, lease),
+          services
+        )
         return Effect.raceFirst(untilAborted, own)
       })
     return jobs.runOnce(options, run, atMillis).pipe(

@@ -30,7 +30,9 @@ export const leaderTask = <E, R>(
 ): Layer.Layer<never, never, Election | Exclude<Exclude<Exclude<R, Scope.Scope>, LeaderLease>, Scope.Scope>> => {
   // In a fiber of its own, which it may interrupt. A resignation must wait for that fiber's finalizers too.
   const untilFailure = Effect.acquireUseRelease(
-    Effect.forkChild(Effect.scoped(Effect.andThen(task, Effect.never))),
+    Effect.forkChild(
+      Effect.withErrorReporting(Effect.scoped(Effect.andThen(task, Effect.never)), { defectsOnly: true })
+    ),
     Fiber.join,
     Fiber.interrupt
   ).pipe(Effect.sandbox, Effect.flip)

@@ -10,6 +10,7 @@ import type { Attempt, NoAnswer } from "./Attempt.ts"
 import { CallOrigin, type HandlerOrigin } from "./CallOrigin.ts"
 import { type Account, switchAccount } from "./computeTime.ts"
 import { HeldKey } from "./HeldKey.ts"
+import { reportDefects } from "./reportDefects.ts"
 import { handlerSpanOptions, hasTracer, type WrappingTracer } from "./spans.ts"
 import { describeThrown } from "./values.ts"
 
@@ -127,7 +128,7 @@ export type ForkHandler<R = never> = <A>(
   operation: string | false
 ) => Fiber.Fiber<A, unknown>
 
-/** Handlers run in fibers with these services. */
+/** Handlers run in fibers with these services, whose `ErrorReporter`s hear of their defects. */
 export const forkHandlersWith = <R>(given: Context.Context<R>): ForkHandler<R> => {
   const isAlwaysTraced = hasTracer(given)
   let uncharged: Context.Context<R> | undefined
@@ -138,11 +139,16 @@ export const forkHandlersWith = <R>(given: Context.Context<R>): ForkHandler<R> =
         ? (uncharged ??= flat(withoutSpan(given)))
         : Context.add((charged ??= flat(charging(withoutSpan(given)))), FiberAccount, account)
     const own = Context.add(held === undefined ? services : Context.add(services, HeldKey, held), CallOrigin, origin)
-    return Effect.runForkWith(own)(
+    const fiber = Effect.runForkWith(own)(
       operation !== false && (isAlwaysTraced || attempt.span !== undefined)
         ? Effect.withSpan(handled, `${attempt.name}.${operation}`, handlerSpanOptions(attempt))
         : handled
     )
+    // Not within the fiber, where it would be one more step of every call.
+    fiber.addObserver((exit) => {
+      if (Exit.isFailure(exit) && Cause.hasDies(exit.cause)) Effect.runForkWith(own)(reportDefects(exit.cause))
+    })
+    return fiber
   }
 }
 

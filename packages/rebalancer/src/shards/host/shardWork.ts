@@ -11,6 +11,7 @@ import { notMine, refuse, type Send } from "../calls/Attempt.ts"
 import { CallOrigin } from "../calls/CallOrigin.ts"
 import { followPromises } from "../calls/computeTime.ts"
 import { effectHandler } from "../calls/handlers.ts"
+import { reportDefects } from "../calls/reportDefects.ts"
 import { describeThrown } from "../calls/values.ts"
 import type { CallCounts } from "../core/messages.ts"
 import { type AnswerOptions, ShardLease, ShardLost, type ShardQuestion } from "../model/ShardLease.ts"
@@ -248,6 +249,7 @@ const startWork = Effect.fnUntraced(function* (context: WorkContext, grant: Gran
     // The scope stays open while the shard is owned, so that work may consist of answers alone.
     Effect.andThen(Effect.never),
     Effect.scoped,
+    Effect.onError(reportDefects),
     Effect.sandbox,
     Effect.flip
   )

@@ -1,10 +1,11 @@
 /** The owner's side of a kind of shards: it decodes requests, and encodes replies and errors. */
 import { refuseUnknown } from "@coterie/membership/internal/options"
-import { Effect, type Scope, Stream } from "effect"
+import { type Cause, Effect, type Scope, Stream } from "effect"
 import type { StandardSchemaV1 } from "effect/StandardSchema"
 
 import { Annotated, kindVendor } from "../calls/Annotated.ts"
 import { UnsendableAnswer } from "../calls/handlers.ts"
+import { reportDefects } from "../calls/reportDefects.ts"
 import type { ShardCallFailed } from "../model/ShardCallFailed.ts"
 import { type AnswerOptions, ShardLease } from "../model/ShardLease.ts"
 import type { ShardQuestion, ShardSubscription } from "../model/ShardQuestion.ts"
@@ -62,7 +63,7 @@ export const encodeOutcome = <R>(
   { error, reply }: Omit<ExchangeCodecs, "request">
 ) =>
   Effect.matchCauseEffect(Effect.suspend(handle), {
-    onFailure: (cause) => Effect.fail(error.encode(cause)),
+    onFailure: (cause) => encodeFailure(error, cause),
     onSuccess: (value) => encodeAnswer(reply, value)
   })
 
@@ -81,7 +82,7 @@ export const encodeItems = <Question, R>(
       }
     })
   ).pipe(
-    Stream.catchCause((cause) => Stream.fail(error.encode(cause))),
+    Stream.catchCause((cause) => Stream.fromEffect(encodeFailure(error, cause))),
     Stream.mapEffect((value) => encodeAnswer(item, value))
   )
 
@@ -117,6 +118,10 @@ export const standardSchema = (decode: MessageCodec["decode"]): StandardSchemaV1
   }
   return { "~standard": { version: 1, vendor: kindVendor, validate } }
 }
+
+/** An encoded defect is an ordinary failure, so it must be reported first. */
+const encodeFailure = (codec: ExchangeCodecs["error"], cause: Cause.Cause<unknown>) =>
+  Effect.andThen(reportDefects(cause), Effect.fail(codec.encode(cause)))
 
 const encodeAnswer = (codec: MessageCodec, value: unknown) =>
   convert(codec.encode, value, (thrown) => new UnsendableAnswer({ detail: describeMismatch(thrown) }))

@@ -1,8 +1,9 @@
 /** Puts the user's code together: the work of shards and, where they have state, their copies and the reads at them. */
 import { type NodeId, OptionInvalid } from "@coterie/membership"
-import { Context, Duration, Effect, Scope } from "effect"
+import { Cause, Context, Duration, Effect, Scope } from "effect"
 
 import { notMine, refuse, type Send } from "../calls/Attempt.ts"
+import { reportDefects } from "../calls/reportDefects.ts"
 import { copyRole, statefulShardsMax } from "../core/copyMessages.ts"
 import { makeShardWork, type RunShard, type ShardOwn, type ShardWork, type WorkNeeds } from "../host/shardWork.ts"
 import { reportingStart } from "../host/workStart.ts"
@@ -10,6 +11,7 @@ import { ShardsOptions } from "../model/ShardsOptions.ts"
 import type { ShardState } from "../model/ShardState.ts"
 import { type Copies, keepCopies } from "./keepCopies.ts"
 import { promoteThen, type RunWithState } from "./promote.ts"
+import { ReadRefused } from "./readMessages.ts"
 import { type ReadServer, serveReads } from "./serveReads.ts"
 
 /** What the user has written for one shard. */
@@ -106,5 +108,14 @@ const provideState = <State, R>(state: ShardState<State, R>, services: Context.C
     ),
   catchUp: (value, shard) => Effect.provide(state.catchUp(value, shard), services),
   fence: (shard, token) => Effect.provide(state.fence?.(shard, token) ?? Effect.void, services),
-  ...(state.read && { read: state.read.bind(state) })
+  ...(state.read && {
+    read: (copy, asked) => {
+      try {
+        return state.read?.(copy, asked)
+      } catch (thrown) {
+        if (!(thrown instanceof ReadRefused)) Effect.runForkWith(services)(reportDefects(Cause.die(thrown)))
+        throw thrown
+      }
+    }
+  })
 })

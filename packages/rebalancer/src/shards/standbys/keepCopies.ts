@@ -8,6 +8,7 @@ import { driveCore, leaseClock } from "@coterie/election/internal/driveCore"
 import { closingTimeout } from "@coterie/membership/internal/closingTimeout"
 import { Cause, Deferred, Effect, Exit, Fiber, Latch, Scope } from "effect"
 
+import { reportDefects } from "../calls/reportDefects.ts"
 import { describeThrown } from "../calls/values.ts"
 import {
   type CopiesEffect,
@@ -197,6 +198,7 @@ const runStep = <State>(
   running: Effect.Effect<StepResult, unknown>
 ) =>
   running.pipe(
+    Effect.onError(reportDefects),
     Effect.catchCause((cause) => {
       held.cause = cause
       return Effect.succeed<StepResult>({ _tag: "Failed", error: describeThrown(Cause.squash(cause)) })
@@ -232,6 +234,7 @@ const close = Effect.fnUntraced(function* <State>(keeper: Keeper<State>, shard: 
   const closing = (held.step === undefined ? Effect.void : Fiber.interrupt(held.step)).pipe(
     Effect.andThen(held.isUnused.await),
     Effect.andThen(Scope.close(held.scope, Exit.void)),
+    Effect.onError(reportDefects),
     Effect.catchCause((cause) => Effect.logWarning("the state of a shard could not be closed", { shard }, cause))
   )
   const fiber = yield* Effect.forkDetach(closing)

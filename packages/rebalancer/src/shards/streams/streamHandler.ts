@@ -4,6 +4,7 @@ import { type Context, Stream } from "effect"
 import { ownerLost } from "../calls/Attempt.ts"
 import { ChannelEnd } from "../calls/Channel.ts"
 import { type Handler, type HandlerRun, unsendableAnswer } from "../calls/handlers.ts"
+import { reportDefects } from "../calls/reportDefects.ts"
 import { handlerSpanOptions } from "../calls/spans.ts"
 import { untilNextTurn } from "../calls/turnTimer.ts"
 import { decodeAnnotated, decodeValue, type Encoded, encodeValue } from "../calls/values.ts"
@@ -70,9 +71,12 @@ export const effectStreamHandler =
     const { name } = run.attempt
     const iterate = (call: StreamCall<unknown, unknown>) =>
       Stream.toAsyncIterableWith(
-        operation === false
-          ? generate(call)
-          : Stream.withSpan(generate(call), `${name}.${operation}`, handlerSpanOptions(run.attempt)),
+        Stream.onError(
+          operation === false
+            ? generate(call)
+            : Stream.withSpan(generate(call), `${name}.${operation}`, handlerSpanOptions(run.attempt)),
+          reportDefects
+        ),
         services
       )
     return streamHandler(iterate, readsNotes)(asked, run)

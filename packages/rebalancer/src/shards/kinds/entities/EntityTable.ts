@@ -15,6 +15,7 @@ import { type NoAnswer, notMine } from "../../calls/Attempt.ts"
 import { switchAccount } from "../../calls/computeTime.ts"
 import { type Abort, type ForkHandler, type Handler, type HandlerRun } from "../../calls/handlers.ts"
 import { HeldKey } from "../../calls/HeldKey.ts"
+import { reportDefects } from "../../calls/reportDefects.ts"
 import { describeThrown } from "../../calls/values.ts"
 import { Link, LinkedList } from "../../core/LinkedList.ts"
 import { showKey } from "../../core/showKey.ts"
@@ -331,7 +332,7 @@ export class EntityTable<Handlers> {
     if (finalizers === undefined) return this.#remove(entity)
     // Early enough to name the key before a stop cuts the finalizers.
     this.#watch(entity, Math.min(hangMillis, this.#handOverMillis / 2), "the finalizers of an entity have not ended")
-    const logged = Effect.catchCause(finalizers, (cause) =>
+    const logged = Effect.catchCause(Effect.onError(finalizers, reportDefects), (cause) =>
       Effect.logError("a finalizer of an entity failed", { name: entity.held.name, key: showKey(entity.key) }, cause)
     )
     Effect.runForkWith(Context.add(this.#options.services, HeldKey, entity.held))(logged).addObserver(() =>

@@ -8,6 +8,7 @@ import { Cause, Clock, DateTime, Effect, Option, Predicate, Random, Result, type
 import type { Reply } from "../../calls/Attempt.ts"
 import { makeCallQueue } from "../../calls/callQueue.ts"
 import { patientMillis } from "../../calls/oneAtATime.ts"
+import { reportDefects } from "../../calls/reportDefects.ts"
 import { decodeThrown, decodeValue, describeThrown, encodeValue } from "../../calls/values.ts"
 import { shardOfKey } from "../../core/shardOfKey.ts"
 import { showKey } from "../../core/showKey.ts"
@@ -162,7 +163,7 @@ export const serveAlarms = Effect.fnUntraced(function* (load: AlarmOptions["alar
   })
   const keepLoading = Effect.gen(function* () {
     for (let failures = 0; ;) {
-      failures = yield* Effect.matchCauseEffect(loadOnce, {
+      failures = yield* Effect.matchCauseEffect(Effect.onError(loadOnce, reportDefects), {
         onSuccess: () => Effect.succeed(0),
         onFailure: (cause) =>
           Effect.as(
