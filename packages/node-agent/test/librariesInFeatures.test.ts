@@ -135,7 +135,7 @@ describe("a layer that the agent runs already", () => {
     ["LeaderLocality before locality", [drain, groups, mine(placeLeaders), locality], "either that feature"]
   ] as const)
     test(`${name} keeps the agent from starting, which names the way out`, function* () {
-      const parts = features.includes(groups) ? { consensusGroups: engine } : {}
+      const parts = name.startsWith("LeaderLocality") ? { consensusGroups: engine } : {}
       const failure = yield* Effect.flip(start(features, {}, parts))
       assert.deepInclude(failure, { _tag: "AgentFailed", key: "features" })
       assert.include(failure.message, advice)

@@ -2,7 +2,7 @@
  * Every public function that takes options refuses an unknown one. The compiler lists those functions. Add a new one to
  * `support/optionCalls.ts`, or, if its argument holds no options, to `testdata/notOptions.txt`.
  */
-import { Cause, Effect, Layer, Logger } from "effect"
+import { Cause, Effect, Layer, Logger, type Scope } from "effect"
 import { assert, describe, it } from "vitest"
 
 import { read } from "../src/Sources.ts"
@@ -14,10 +14,11 @@ const notOptions = new Set(read("tools/repository/test/testdata/notOptions.txt")
 
 /** How the call fails, whether it throws, rejects, or returns an effect or a layer. */
 const refusalOf = (call, options): Promise<string> =>
-  Effect.suspend(() => {
+  Effect.suspend((): Effect.Effect<unknown, never, Scope.Scope> => {
     const result = call(options)
-    if (Layer.isLayer(result)) return Layer.build(result)
-    return Effect.isEffect(result) ? result : Effect.promise(async () => result)
+    const isLayer: boolean = Layer.isLayer(result)
+    if (isLayer) return Layer.build(result as Layer.Layer<never>)
+    return Effect.isEffect(result) ? (result as Effect.Effect<unknown>) : Effect.promise(async () => result)
   }).pipe(
     Effect.scoped,
     Effect.matchCause({ onSuccess: () => "accepted", onFailure: (cause) => Cause.prettyErrors(cause)[0].message }),

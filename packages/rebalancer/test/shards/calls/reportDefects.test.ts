@@ -78,7 +78,10 @@ const places = {
 }
 
 /** What the reporter hears, each with the `Tenant` of the reporting fiber. */
-const reportsOf = Effect.fnUntraced(function* ([layer, act = Effect.void]) {
+const reportsOf = Effect.fnUntraced(function* ([layer, act = Effect.void]: [
+  Layer.Layer<never>,
+  Effect.Effect<unknown>?
+]) {
   const reports = []
   const reporter = ErrorReporter.make(({ error, fiber }) => reports.push([error.message, fiber.getRef(Tenant)]))
   const own = Layer.mergeAll(ErrorReporter.layer([reporter]), Logger.layer([]), Layer.succeed(Tenant, "acme"))
