@@ -97,7 +97,7 @@ export const mistakes = {
     wrong: "false"
   },
   "blind-vote": {
-    found: { workload: "operatedLead", seed: 11, rule: "twoLeaders" },
+    found: { workload: "operatedLead", seed: 86, rule: "twoLeaders" },
     file: "/leasedQuorum/core/blankVoter.ts",
     right: "awaited.length > 0 ||",
     wrong: ""
