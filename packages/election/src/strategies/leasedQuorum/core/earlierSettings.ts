@@ -79,6 +79,7 @@ export const voteAsBefore = (
     ...state,
     acceptor: { ...acceptor, earlierLeaseMillis },
     earlier: state.earlier?.waitMillis === undefined ? earlier : { voters, leaseMillis, listVersion },
+    allowingLeap: state.allowingLeap.difference(new Set([state.self])),
     highestEpoch: Math.max(state.highestEpoch, acceptor.promised)
   }
   return [
