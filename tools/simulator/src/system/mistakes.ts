@@ -127,7 +127,7 @@ export const mistakes = {
     wrong: "duration: Infinity,"
   },
   "suspension-not-counted": {
-    found: { workload: "shards", seed: 104, rule: "twoOwners" },
+    found: { workload: "shards", seed: 5, rule: "twoOwners" },
     file: "/shards/host/hostShards.ts",
     right: "yield* leaseTimeReader",
     wrong: "() => Number(process.hrtime.bigint()) / 1e6"
