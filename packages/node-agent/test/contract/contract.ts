@@ -150,7 +150,11 @@ const promises = {
       const [from, until] = ["stop", "crash"].map((how) => all.findIndex(({ mark }) => mark === how))
       const during = calls(all.slice(from, until))
       assert.isNotEmpty(during.filter(({ outcome }) => outcome === "answered"))
-      assert.isEmpty(during.filter(({ code, outcome }) => code === "timeout" || outcome === "failed"))
+      const failed = during.filter(({ code, outcome }) => code === "timeout" || outcome === "failed")
+      assert.deepStrictEqual(
+        failed.map(({ message }) => message),
+        []
+      )
     }
   },
   "a new owner's state has every write": {

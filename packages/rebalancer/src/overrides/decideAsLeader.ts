@@ -1,8 +1,8 @@
-import { type Election, LeaderNote, type OpenNote } from "@coterie/election"
 /**
  * The leader's side of operators' overrides: only the leader reads and changes the note that stores them, and ends a
  * pause that has expired.
  */
+import { type Election, LeaderNote, type OpenNote } from "@coterie/election"
 import { onAnyLeader } from "@coterie/election/internal/preferWorkers"
 import { monotonicMillis } from "@coterie/membership"
 import { keepRunning } from "@coterie/membership/internal/keepRunning"

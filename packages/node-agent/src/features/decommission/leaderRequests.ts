@@ -1,5 +1,5 @@
-import { askLeader, type Election } from "@coterie/election"
 /** How an operator's request gets from any agent to the one that leads, and how that one answers it. */
+import { askLeader, type Election } from "@coterie/election"
 import { onAnyLeader } from "@coterie/election/internal/preferWorkers"
 import { NodeId, PeerCall, PeerCalls } from "@coterie/membership"
 import { Effect, Schedule, Schema, type Scope } from "effect"

@@ -1,9 +1,9 @@
-import { askLeader } from "@coterie/election"
 /**
  * Whose turn it is to restart nodes, and how far the restart is. The agent that leads keeps that beside the operators'
  * overrides. It also drains and undrains for the restart, so that a command line that is killed leaves nothing
  * drained.
  */
+import { askLeader } from "@coterie/election"
 import { onAnyLeader } from "@coterie/election/internal/preferWorkers"
 import { monotonicMillis, PeerCall, PeerCalls } from "@coterie/membership"
 import type { Overrides } from "@coterie/rebalancer"

@@ -1,8 +1,8 @@
-import { askLeader, campaign, Election } from "@coterie/election"
 /**
  * Spreads the leaders of many groups over the nodes. The elected agent plans where they should sit, and every agent
  * asks it for the plan; the agents beside the leaders hand over as locality allows.
  */
+import { askLeader, campaign, Election } from "@coterie/election"
 import { onAnyLeader } from "@coterie/election/internal/preferWorkers"
 import type { LeaderLocality } from "@coterie/locality"
 import { PeerCall, type PeerCalls } from "@coterie/membership"

@@ -1,5 +1,5 @@
-import { Finding } from "@coterie/election"
 /** Builds `ShardBalance`: the loop of the agents' leader, plans for operators, and the runs that they start. */
+import { Finding } from "@coterie/election"
 import { onAnyLeader } from "@coterie/election/internal/preferWorkers"
 import { applyRules } from "@coterie/election/rules"
 import { Membership, monotonicMillis, PeerCall } from "@coterie/membership"
