@@ -43,6 +43,7 @@ export const takeSnapshot = (state: CoordinatorState, space: Space, nowMillis: n
     resting: [
       ...space.moving,
       ...keptForLoad(space, nowMillis),
+      ...(nowMillis >= (space.heldUpUntilMillis ?? Infinity) ? heldUp(space) : []),
       ...(copies?.learners.keys() ?? []),
       ...(copies?.givenUp.keys() ?? [])
     ],
@@ -75,7 +76,7 @@ export const takePlan = (turn: CoordinatorTurn, space: Space, plan: Plan | Expla
     if (host === undefined || space.slots[host.slot] !== host || space.heldBack.has(move.shard)) continue
     if (space.owners[move.shard] !== -1 && space.stopping[move.shard] === 0) {
       // The shard would go to another host, and the next plan would move it again. That only serves an owner that must get rid of it.
-      if (host.ending.has(move.shard) && move.cause !== "draining") host.holdsUpMove = true
+      if (host.ending.has(move.shard) && move.cause !== "draining") holdUp(turn, space, host)
       else if (move.cause !== "balance" || !turn.state.decisions.paused) space.queue.push(move)
     } else {
       setTarget(space, move.shard, host, move.cause)
@@ -84,3 +85,15 @@ export const takePlan = (turn: CoordinatorTurn, space: Space, plan: Plan | Expla
   }
   space.queue.reverse()
 }
+
+/** How long a move waits for the finalizers at its target, in intervals. They may never end. */
+const intervalsForFinalizers = 10
+
+const holdUp = ({ nowMillis, state }: CoordinatorTurn, space: Space, host: SpaceHost): void => {
+  host.holdsUpMove = true
+  space.heldUpUntilMillis ??= nowMillis + intervalsForFinalizers * state.timing.intervalMillis
+}
+
+/** While these rest, the planner chooses other shards for their targets. */
+const heldUp = ({ hosts }: Space): ReadonlyArray<number> =>
+  [...hosts.values()].flatMap(({ ending, holdsUpMove }) => (holdsUpMove === true ? [...ending] : []))

@@ -162,6 +162,8 @@ export interface Space {
   isUnfinished: boolean
   /** Whether the planner has more to do when it is asked again later, and how often it may still be. */
   hasMoreToCome: boolean
+  /** When a plan stops waiting for the hosts that hold up a move. */
+  heldUpUntilMillis?: number | undefined
   roundsLeft: number
   /** The hosts that the last plan names, by the name that it gives them. */
   plannedHosts: ReadonlyMap<string, SpaceHost>

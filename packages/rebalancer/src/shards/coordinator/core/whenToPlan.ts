@@ -58,12 +58,19 @@ export const requestPlan = ({ effects, nowMillis, state }: CoordinatorTurn, spac
   space.isPlanning = true
   space.plannedAtMillis = nowMillis
   effects.push({ _tag: "Plan", space: space.settings.name, snapshot: takeSnapshot(state, space, nowMillis) })
+  if (hasWaitedForFinalizers(space, nowMillis)) space.heldUpUntilMillis = undefined
 }
+
+const hasWaitedForFinalizers = ({ heldUpUntilMillis = Infinity }: Space, nowMillis: number): boolean =>
+  nowMillis >= heldUpUntilMillis
 
 const isNextRoundDue = ({ timing }: CoordinatorState, space: Space, nowMillis: number): boolean => {
   const waited = (nowMillis - space.plannedAtMillis) / timing.intervalMillis
   return (
-    space.isUnfinished || (space.hasMoreToCome && waited >= 1) || (space.loads.isNew && waited >= intervalsBetweenLoads)
+    space.isUnfinished ||
+    hasWaitedForFinalizers(space, nowMillis) ||
+    (space.hasMoreToCome && waited >= 1) ||
+    (space.loads.isNew && waited >= intervalsBetweenLoads)
   )
 }
 

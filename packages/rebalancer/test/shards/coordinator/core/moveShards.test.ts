@@ -1,5 +1,6 @@
 import { assert, it } from "vitest"
 
+import { planShards } from "../../../../src/planner/core/planShards.ts"
 import { giveShards } from "../../../../src/shards/coordinator/core/moveShards.ts"
 import { removeOwner, setTarget } from "../../../../src/shards/coordinator/core/space.ts"
 import { makeCluster } from "../../../support/shardCluster.ts"
@@ -19,4 +20,27 @@ it("a shard whose finalizers still run at its target goes elsewhere, and gets it
   giveShards({ state, nowMillis, effects: [] }, space, target)
   assert.isTrue(other.incoming.has(0))
   assert.isTrue(space.copies.isPlacementDue)
+})
+
+it("a host whose finalizer never ends gets another shard instead of that one", () => {
+  let stuck
+  // It prefers the stuck shard, as a planner may.
+  const cluster = makeCluster({ shards: 2 }, (snapshot) => {
+    const plan = planShards(snapshot, { maxMoves: Infinity })
+    const mayMove = stuck !== undefined && !snapshot.resting.includes(stuck)
+    return { ...plan, moves: plan.moves.map((move) => (mayMove && move.to === "b" ? { ...move, shard: stuck } : move)) }
+  })
+  for (const node of ["a", "b"]) cluster.join(node)
+  cluster.pass(3000)
+  ;[stuck] = cluster.hosts.get("b").shards.keys()
+  cluster.held.add("b")
+  cluster.decide({ drained: ["b"] })
+  cluster.pass(30_000)
+  assert.strictEqual(cluster.counts().a, 2)
+
+  cluster.decide({})
+  cluster.pass(5000)
+  assert.strictEqual(cluster.counts().a, 2)
+  cluster.pass(10_000)
+  assert.deepStrictEqual([...cluster.hosts.get("a").shards.keys()], [stuck])
 })
