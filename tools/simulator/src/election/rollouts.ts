@@ -29,9 +29,13 @@ export const runRollout = (seed: number): ElectionMeasure => {
     clockSkew: timing.drift,
     start: (context, now) => {
       const { leaseMillis, voters } = deployed.get(context.id) ?? last
+      // Heartbeats over HTTP reach only the nodes that list their sender.
+      const send = (to: string, message: LeaseMessage) => {
+        if (seed % 2 === 1 || deployed.get(to)?.voters.includes(context.id) === true) context.send(to, message)
+      }
       const settings = { ...timing, leaseMillis, guardMillis: leaseMillis / 20 }
       const options = { timing: settings, voters, files, stopMillisMax, nameless: false }
-      return new LeasedContender(context, now, options)
+      return new LeasedContender({ ...context, send }, now, options)
     }
   })
   const { random } = world

@@ -66,6 +66,7 @@ const Messages = Schema.Array(
       wasBlank: Schema.optionalKey(Schema.Boolean),
       allowsLeap: Schema.optionalKey(Schema.Boolean),
       doubtsList: Schema.optionalKey(Schema.Boolean),
+      isUnlisted: Schema.optionalKey(Schema.Boolean),
       votesAsBefore: Schema.optionalKey(Schema.Boolean),
       lastVote: Schema.optionalKey(Schema.Union([Schema.Literal(""), ElectionConfig])),
       earlierLeaseMillis: Schema.optionalKey(millis),

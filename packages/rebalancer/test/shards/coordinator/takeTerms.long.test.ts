@@ -1,23 +1,30 @@
 /** How long a new coordinator waits for the leases of earlier ones, on the test clock. */
 import {
+  type Election,
   HeartbeatLeaseTransport,
   LeasedQuorumElection,
   LeaseElection,
   LeaseStore,
-  PromiseStore
+  PromiseStore,
+  type PromiseStoreFailed
 } from "@coterie/election"
-import { HeartbeatMembership } from "@coterie/membership"
+import { HeartbeatMembership, type Heartbeats, type PeerCalls } from "@coterie/membership"
 import { makeMemoryNetwork } from "@coterie/membership/testing"
 import { assert, describe, it } from "@effect/vitest"
-import { Context, Effect, Exit, Layer, Scope } from "effect"
+import { Context, type Duration, Effect, Exit, Layer, Scope } from "effect"
 import { TestClock } from "effect/testing"
 
 import { BareShards } from "../../support/BareShards.ts"
 
 const count = 6
 
+type ElectionOf = (
+  self: string,
+  lease: Duration.Input
+) => Layer.Layer<Election, PromiseStoreFailed, Heartbeats | PeerCalls>
+
 /** Returns the seconds until the condition held, or Infinity. */
-const pass = Effect.fnUntraced(function* (seconds, until = () => false) {
+const pass = Effect.fnUntraced(function* (seconds: number, until = () => false) {
   for (let step = 1; step <= seconds * 4; step++) {
     yield* TestClock.adjust(250)
     if (until()) return step / 4
@@ -47,12 +54,12 @@ const amongVoters = Effect.sync(() => {
 })
 
 /** Processes of these nodes, of which a, b and c vote. */
-const makeCluster = Effect.fnUntraced(function* (electionOf, nodes = ["a", "b", "c"]) {
+const makeCluster = Effect.fnUntraced(function* (electionOf: ElectionOf, nodes = ["a", "b", "c"]) {
   const network = yield* makeMemoryNetwork
   const peers = nodes.map((id) => ({ id, address: id }))
   const running = new Set<string>()
   const scopes = new Map()
-  const start = Effect.fnUntraced(function* (self, lease = "4 seconds") {
+  const start = Effect.fnUntraced(function* (self: string, lease: Duration.Input = "4 seconds") {
     const run = (shard) =>
       Effect.acquireRelease(
         Effect.sync(() => running.add(self + shard)),
@@ -67,7 +74,7 @@ const makeCluster = Effect.fnUntraced(function* (electionOf, nodes = ["a", "b", 
     )
     yield* Scope.provide(Layer.build(layer), scopes.get(self))
   })
-  const stop = Effect.fnUntraced(function* (...some) {
+  const stop = Effect.fnUntraced(function* (...some: Array<string>) {
     for (const self of some)
       yield* Effect.forkChild(Effect.map(Scope.close(scopes.get(self), Exit.void), () => scopes.delete(self)))
     yield* pass(300, () => some.every((self) => !scopes.has(self)))
@@ -84,7 +91,7 @@ const makeCluster = Effect.fnUntraced(function* (electionOf, nodes = ["a", "b", 
 })
 
 describe("after an orderly stop in a store", () => {
-  const restartAfter = Effect.fnUntraced(function* (seconds, system) {
+  const restartAfter = Effect.fnUntraced(function* (seconds: number, system: string) {
     const { startAll, stop } = yield* makeCluster(yield* atStore(system))
     yield* startAll(["a"])
     yield* stop("a")
@@ -146,7 +153,7 @@ describe("after an orderly stop among voters", () => {
   )
 })
 
-it.effect.each([
+it.effect.each<readonly [string, Effect.Effect<ElectionOf, never, Scope.Scope>]>([
   ["in a store", atStore()],
   ["among voters", amongVoters]
 ])("restarts %s do not begin the wait for a lease that was rolled back again", ([, place]) =>

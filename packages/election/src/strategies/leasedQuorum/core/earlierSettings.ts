@@ -13,7 +13,7 @@ import { quorumSize } from "../../../core/quorumSize.ts"
 import { isSameList, withDoubt } from "./changedList.ts"
 import { decideGrant } from "./leaseAcceptor.ts"
 import { nothing, persisted, type Step } from "./leaseBid.ts"
-import { configOf, type LeasedQuorumState, liveMembers } from "./leasedQuorumState.ts"
+import { configOf, isUnlisted, type LeasedQuorumState, liveMembers } from "./leasedQuorumState.ts"
 import type { LeaseAnswer, LeaseRefusal, LeaseRequest, LeaseSettings } from "./leaseMessages.ts"
 import { mayElectApart } from "./votedUnder.ts"
 
@@ -45,9 +45,18 @@ const isConfirmed = ({ members, others, peers }: LeasedQuorumState, config: stri
   peers.size + 1 >= quorumSize(members.length) &&
   [...peers].every(([id, { lastVote }]) => lastVote === "" || (lastVote ?? others.get(id)?.config) === config)
 
-/** `LeaseAnswer.lastVote`. */
-export const lastVoteOf = ({ acceptor, earlier }: LeasedQuorumState): string | undefined =>
-  acceptor.promised === 0 ? "" : earlier && configIn(earlier)
+/** What a response says of a deploy that is under way. */
+export const deployNews = (
+  state: LeasedQuorumState,
+  asker: string,
+  nowMillis: number
+): Pick<LeaseAnswer, "isUnlisted" | "lastVote"> => {
+  const lastVote = state.acceptor.promised === 0 ? "" : state.earlier && configIn(state.earlier)
+  return {
+    ...(lastVote !== undefined && { lastVote }),
+    ...(isUnlisted(state, asker, nowMillis) && { isUnlisted: true })
+  }
+}
 
 /**
  * Whether this node may yet vote under a list that is neither its own nor the asker's. The asker must then not count it
@@ -101,16 +110,20 @@ export const saveWait = (state: LeasedQuorumState, nowMillis: number): Step => {
 
 /**
  * A voter cannot follow a leader that is not on its list, and would never be ready. So while a member's list omits this
- * node, as in a deploy that adds or removes it, this node lets the others lead.
+ * node, as in a deploy that adds or removes it, this node lets the others lead. Over HTTP that member refuses its
+ * messages, so the others pass the news on.
  */
 export const standBackIfUnlisted = (
   state: LeasedQuorumState,
-  { settings }: LeaseAnswer,
+  { isUnlisted: isTold = false, settings }: LeaseAnswer,
   nowMillis: number
 ): LeasedQuorumState => {
   const { listVersion, members, self, timing } = state
-  const isUnlisted = settings?.listVersion === 0 && listVersion === 0 && !settings.voters.includes(self)
-  return isUnlisted && !mayElectApart(settings, { voters: members, listVersion })
-    ? { ...state, unlistedUntilMillis: nowMillis + timing.deadAfterMillis }
-    : state
+  const isDeploy =
+    settings?.listVersion === 0 && listVersion === 0 && !mayElectApart(settings, { voters: members, listVersion })
+  const omitted = members.filter((id) => (isDeploy && !settings.voters.includes(id)) || (id === self && isTold))
+  const untilMillis = nowMillis + timing.deadAfterMillis
+  return omitted.length === 0
+    ? state
+    : { ...state, unlisted: new Map([...state.unlisted, ...omitted.map((id) => [id, untilMillis] as const)]) }
 }

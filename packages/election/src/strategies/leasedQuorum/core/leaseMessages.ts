@@ -95,6 +95,8 @@ export type LeaseAnswer = Claiming & {
   readonly votesAsBefore?: boolean
   /** Until this process has voted under its own settings: the `configOf` its last vote, or empty without a promise. */
   readonly lastVote?: string
+  /** The acceptor has heard of a member whose list omits the asker. */
+  readonly isUnlisted?: boolean
   /** The acceptor's `earlierLeaseMillis`. */
   readonly earlierLeaseMillis?: number
   /** The acceptor's `lastingMillis`, if it knows one. */

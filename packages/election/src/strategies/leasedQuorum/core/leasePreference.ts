@@ -2,7 +2,7 @@
 import { quorumSize } from "../../../core/quorumSize.ts"
 import { votes } from "./incarnations.ts"
 import { activeGrant } from "./leaseAcceptor.ts"
-import { type LeasedQuorumState, liveMembers, runTimingOf } from "./leasedQuorumState.ts"
+import { isUnlisted, type LeasedQuorumState, liveMembers, runTimingOf } from "./leasedQuorumState.ts"
 import { awaitedClaim } from "./otherLeaders.ts"
 
 /**
@@ -79,7 +79,8 @@ export const isWilling = (state: LeasedQuorumState, id: string, nowMillis: numbe
     return (
       !state.cannotSave &&
       !state.standsAside &&
-      nowMillis >= Math.max(state.unwillingUntilMillis, state.unlistedUntilMillis)
+      nowMillis >= state.unwillingUntilMillis &&
+      !isUnlisted(state, id, nowMillis)
     )
   const { answeredAtMillis = nowMillis, willing = true } = state.peers.get(id) ?? {}
   return willing && (state.role._tag !== "Holder" || nowMillis - answeredAtMillis < state.timing.deadAfterMillis)

@@ -11,7 +11,7 @@ import { hearConfig } from "../../../leadership/core/otherConfigs.ts"
 import { hearWhileBlank, learnEarlier, withAwaited } from "./blankVoter.ts"
 import { doubtList, hearWhileInDoubt, withDoubt } from "./changedList.ts"
 import {
-  lastVoteOf,
+  deployNews,
   mayVoteElsewhere,
   saveWait,
   standBackIfUnlisted,
@@ -107,7 +107,7 @@ export const startLeasedQuorum = (options: {
     backOffUntilMillis: options.nowMillis,
     lateBids: 0,
     unwillingUntilMillis: options.nowMillis,
-    unlistedUntilMillis: options.nowMillis,
+    unlisted: new Map(),
     standsAside: false,
     cannotSave: false
   }
@@ -406,7 +406,6 @@ const answerTo = (
   const mayVote = !isAsBefore && !yields && waitsFor === undefined && !isBooting(state.acceptor, nowMillis)
   const hasWaited = verdict === "granted" || nowMillis >= state.acceptor.bootUntilMillis
   const { earlierLeaseMillis, isUnsure, lastingMillis, listDoubt, promised } = state.acceptor
-  const lastVote = lastVoteOf(state)
   const answer: LeaseAnswer = {
     _tag: "Answer",
     kind: asked.kind,
@@ -427,7 +426,7 @@ const answerTo = (
     ...(state.heardWhileBlank.get(from) === asked.run && asked.kind === "query" && { wasBlank: true }),
     ...(allowsLeap(state) && { allowsLeap: true }),
     ...(listDoubt !== undefined && { doubtsList: true }),
-    ...(lastVote !== undefined && { lastVote }),
+    ...deployNews(state, from, nowMillis),
     ...(isAsBefore && hasWaited && { votesAsBefore: true }),
     ...(earlierLeaseMillis !== undefined && { earlierLeaseMillis }),
     ...(verdict === "granted" && lastingMillis !== undefined && { lastingMillis })

@@ -4,7 +4,7 @@ import type { TransferRefused } from "../../../Election.ts"
 import { because, inSeconds, type Reason, silence, standsBack } from "../../../leadership/core/leadershipReason.ts"
 import { isLive } from "../../../leadership/core/liveness.ts"
 import { type Difference, disagrees } from "../../../leadership/core/otherConfigs.ts"
-import { type LeasedQuorumState, liveMembers, seesQuorum } from "./leasedQuorumState.ts"
+import { isUnlisted, type LeasedQuorumState, liveMembers, seesQuorum } from "./leasedQuorumState.ts"
 import { awaitedClaim } from "./otherLeaders.ts"
 
 /** Why a member cannot take leadership as this node knows it, or undefined when it can. */
@@ -45,7 +45,8 @@ const ownHindrance = (state: LeasedQuorumState, nowMillis: number) => {
     )
   if (state.cannotSave) return because("unwilling", "cannot save a promise, so it grants no vote")
   if (state.standsAside) return because("unwilling", "stands aside while another member can lead")
-  if (nowMillis < state.unlistedUntilMillis) return because("unwilling", "stands aside while a member's list omits it")
+  if (isUnlisted(state, state.self, nowMillis))
+    return because("unwilling", "stands aside while a member's list omits it")
   const leftMillis = state.unwillingUntilMillis - nowMillis
   return leftMillis > 0 ? standsBack(leftMillis) : undefined
 }

@@ -162,8 +162,8 @@ export interface LeasedQuorumState {
   readonly lateBids: number
   /** After stepping down, every willing member comes first until this moment. */
   readonly unwillingUntilMillis: number
-  /** Likewise, because a member's list omits this node. */
-  readonly unlistedUntilMillis: number
+  /** By member, until when another member's list counts as omitting it. Such a member stands back likewise. */
+  readonly unlisted: ReadonlyMap<string, number>
   /** This node is to lead only while no other member can: every willing member comes first until it says otherwise. */
   readonly standsAside: boolean
   /** The last promise could not be saved; until one is, every willing member comes first likewise. */
@@ -314,6 +314,10 @@ export const liveMembers = (state: LeasedQuorumState, nowMillis: number): Readon
       ((!state.others.has(id) || state.peers.get(id)?.votesAsBefore === true) &&
         isLive(state.contacts.get(id), nowMillis, state.timing.deadAfterMillis))
   )
+
+/** Whether another member's list has lately omitted this member. */
+export const isUnlisted = ({ unlisted }: LeasedQuorumState, id: string, nowMillis: number): boolean =>
+  nowMillis < (unlisted.get(id) ?? -Infinity)
 
 /** Whether a majority of the members is alive as this node sees it. */
 export const seesQuorum = (state: LeasedQuorumState, nowMillis: number): boolean =>
