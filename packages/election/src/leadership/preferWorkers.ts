@@ -105,25 +105,37 @@ export const preferWorkers = Effect.fnUntraced(function* (
 const makeHandOver = (election: Election["Service"]) => {
   let graceEndMillis: number | undefined
   /** The handovers that have not helped. A worker that is new, or was away, has no entry and no pause. */
-  const tried = new Map<NodeId, { readonly tries: number; readonly nextMillis: number }>()
+  const tried = new Map<NodeId, { readonly tries: number; readonly nextMillis: number; readonly wasRefused: boolean }>()
   return Effect.fnUntraced(function* (workers: ReadonlyArray<NodeId>) {
     const { leader } = yield* election.leadership
     for (const id of tried.keys()) if (id === leader || !workers.includes(id)) tried.delete(id)
     if (workers.length === 0 || !(yield* election.isLeader)) return void (graceEndMillis = undefined)
     const nowMillis = yield* monotonicMillis
     graceEndMillis ??= nowMillis + graceMillis
-    const to = workers.find((id) => nowMillis >= (tried.get(id)?.nextMillis ?? -Infinity))
-    if (nowMillis < graceEndMillis || to === undefined) return
-    const tries = (tried.get(to)?.tries ?? 0) + 1
-    yield* tries === 1 ? Effect.logInfo(handsOver, { to }) : Effect.logWarning(handsOverAgain, { to })
-    tried.set(to, { tries, nextMillis: nowMillis + pauseMillis(tries) })
-    // Among voters, a resignation would only pass the lead to another process without work.
-    yield* election.transfer(to).pipe(
-      Effect.catchTag("TransferRefused", ({ reason }) => (reason === "unsupported" ? election.resign : Effect.void)),
-      Effect.ignore
-    )
+    if (nowMillis < graceEndMillis) return
+    for (const to of workers) {
+      const { nextMillis = -Infinity, tries = 0, wasRefused = false } = tried.get(to) ?? {}
+      const isDue = nowMillis >= nextMillis
+      // A refusal interrupts nothing, and often ends soon: a voter that has restarted must first wait out its votes.
+      if (!isDue && !wasRefused) continue
+      if (isDue) yield* tries === 0 ? Effect.logInfo(handsOver, { to }) : Effect.logWarning(handsOverAgain, { to })
+      const isRefused = !(yield* passTo(election, to))
+      const pause = isDue ? { tries: tries + 1, nextMillis: nowMillis + pauseMillis(tries + 1) } : { tries, nextMillis }
+      tried.set(to, { ...pause, wasRefused: isRefused })
+      if (!isRefused) return
+    }
   })
 }
+
+/** Returns false if this node keeps leading. Among voters, a resignation would only pass the lead to another idle one. */
+const passTo = (election: Election["Service"], to: NodeId): Effect.Effect<boolean> =>
+  election.transfer(to).pipe(
+    Effect.as(true),
+    Effect.catchTag("TransferRefused", ({ reason }) =>
+      reason === "unsupported" ? Effect.as(election.resign, true) : Effect.succeed(false)
+    ),
+    Effect.orElseSucceed(() => true)
+  )
 
 const handsOver = "this process has no leader's task, so it hands leadership to a process that has one"
 

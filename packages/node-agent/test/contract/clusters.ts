@@ -2,7 +2,7 @@
  * The clusters on which the contract runs. Each has `start(self, spec)`, `stop(self)`, `crash(self)`, `ask(self,
  * request, ...args)`, `until(condition)`, `millis()` and `close()`, and gives its nodes' events to `record`.
  */
-// @effect-diagnostics effectFnImplicitAny:off missingEffectContext:off missingEffectError:off
+// @effect-diagnostics effectFnImplicitAny:off missingEffectContext:off missingEffectError:off missingLayerContext:off
 import { fork } from "node:child_process"
 import { once } from "node:events"
 import { join } from "node:path"

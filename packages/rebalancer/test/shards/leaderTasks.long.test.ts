@@ -114,3 +114,14 @@ it.effect("the pause between such handovers has a cap, and a new worker does not
     yield* untilTaskAt("c")
   })
 )
+
+it.effect("the only worker gets the lead back soon after a restart, although it may not bid at first", () =>
+  Effect.gen(function* () {
+    const { cluster, untilTaskAt } = yield* start(["c"], { timeout: "20 seconds" })
+    yield* untilTaskAt("c")
+    yield* cluster.stop("c")
+    yield* cluster.advance("10 seconds")
+    yield* cluster.start("c")
+    yield* untilTaskAt("c")
+  })
+)
