@@ -2,7 +2,7 @@
 import { PromiseStore } from "@coterie/election"
 import { listed } from "@coterie/election/rules"
 import { Membership, NodeId, PeerCall, PeerCalls } from "@coterie/membership"
-import { Effect, Option, Random, Schedule, Schema, Semaphore } from "effect"
+import { Clock, Effect, Option, Random, Schedule, Schema, Semaphore } from "effect"
 
 import { Caller } from "../../api/Caller.ts"
 import { MutationRefused } from "../../api/problems.ts"
@@ -141,7 +141,10 @@ const storeList = Effect.fnUntraced(
       plan.keepers.length > 0
         ? plan.keepers.map(({ folder, id }) => ({ id, folder }))
         : [{ id: self, folder: yield* agents.folder }]
-    const list = recoveredList(plan, voters, survivors, yield* Random.next)
+    const list = recoveredList(plan, voters, survivors, {
+      random: yield* Random.next,
+      wallMillis: yield* Clock.currentTimeMillis
+    })
     yield* agents.adopt(list)
     yield* exchange.announce(list)
     // An agent that misses this stays without a vote, and `replace` can give it one.

@@ -73,3 +73,14 @@ it.effect("surviving agents without a vote get one, even if no voter is left", (
     yield* untilVoters("n4", ["n4", "n5"])
   }).pipe(quickly)
 )
+
+it.effect("tokens rise even if the survivors have restarted, and know no term", () =>
+  Effect.gen(function* () {
+    const { request, says, start, stop } = yield* platformOn(...three, "n4", "n5")
+    const before = yield* request("/leader")
+    yield* Effect.all([...three, "n4", "n5"].map(stop))
+    yield* start("n4", "n5")
+    yield* says("recover-quorum --yes", /^0: [^]*no voter has survived[^]*n5 leads/, "n5")
+    assert.isAbove((yield* request("/leader", { at: "n5" })).term, before.term)
+  }).pipe(quickly)
+)

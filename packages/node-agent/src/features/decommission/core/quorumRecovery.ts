@@ -1,5 +1,5 @@
 /** Which agents vote after the loss of a majority: rule 7 of `@coterie/election/internal/core/voterList`. */
-import { millisTermMin } from "@coterie/election/internal/core/clockTerm"
+import { clockTerm, inSeconds, millisTermMin } from "@coterie/election/internal/core/clockTerm"
 import { holdsVote } from "@coterie/election/internal/core/voterList"
 import { listed, quorumSize } from "@coterie/election/rules"
 
@@ -81,12 +81,14 @@ const leap = 10_000_000
  * giving one version to two lists. The lost voters stay peers, so that they get the list as soon as they return.
  */
 export const recoveredList = (
-  { before, lost }: RecoveryPlan,
+  { before, keepers, lost }: RecoveryPlan,
   voters: AgentList["voters"],
   survivors: ReadonlyArray<Survivor>,
-  random: number
+  { random, wallMillis }: { readonly random: number; readonly wallMillis: number }
 ): AgentList => {
-  const last = Math.max(...survivors.map(({ highest }) => highest))
+  const known = Math.max(...survivors.map(({ highest }) => highest))
+  // Only a voter remembers the terms after a restart. Without one, they may have counted milliseconds.
+  const last = keepers.length > 0 ? known : Math.max(known, 1000 * Math.max(inSeconds(known), clockTerm(wallMillis)))
   const term = last + (leap + Math.floor(random * leap)) * (last < millisTermMin ? 1 : 1000)
   // A configuration need not list its own agent.
   const unlisted = survivors.filter(
