@@ -15,7 +15,7 @@ import { PeerNetwork } from "../../peers/PeerNetwork.ts"
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
 import { EventLog } from "../../runtime/events/EventLog.ts"
 import { hasLeft, isUnderWay, type Operation } from "../drain/intents/Operation.ts"
-import { type ListChanges, nextList } from "./core/nextList.ts"
+import { keepsMajorities, type ListChanges, nextList } from "./core/nextList.ts"
 import type { OperationStore } from "./OperationStore.ts"
 
 export const livingMembers = Membership.use(({ members }) =>
@@ -89,7 +89,7 @@ export const changeList = Effect.fnUntraced(function* <R>(
   const changes = yield* wanted
   const next = changes && nextList(own, changes)
   if (next === undefined || next.peers.length > heartbeatPeersMax || !(yield* canChangeList)) return false
-  if (!(yield* areNotesWritten)) return true
+  if (!keepsMajorities(own.list, next) && !(yield* areNotesWritten)) return true
   const confirmed = yield* store.agents.change((now) => (now?.version === stored?.version ? next : now))
   if (confirmed?.version !== next.version) return true
   return yield* Effect.as(Effect.andThen(record(confirmed), exchange.announce(confirmed)), true)

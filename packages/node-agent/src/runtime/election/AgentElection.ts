@@ -30,7 +30,7 @@ export class AgentElection extends Context.Service<
     readonly namedNotes?:
       | {
           layer(name: string): Layer.Layer<LeaderNote, AgentFailed, ClusterServices>
-          /** The voters don't change until this is true of the leader's term. */
+          /** The voters get no new majority until this is true of the leader's term. */
           areOpenIn(term: number): boolean
         }
       | undefined

@@ -1,6 +1,6 @@
 /**
- * A leader writes each note again when it opens it. The voters may change only after that, or a note could stay behind
- * on the old ones.
+ * A leader writes each note again when it opens it. The voters may get a new majority only after that, or a note could
+ * stay behind on the old ones.
  */
 import { LeaderLease, LeaderNote } from "@coterie/election"
 import { Context, Effect, Layer } from "effect"

@@ -1,5 +1,6 @@
 /** The next list of agents: peers are added and dropped around the changes of the voters. */
 import { nextVoters, type VoterChanges, type VoterReport } from "@coterie/election/internal/core/voterList"
+import { quorumSize } from "@coterie/election/rules"
 
 import { type AgentList, hasVacancy, type OwnList, voterIds } from "../../../peers/agents/core/ownList.ts"
 
@@ -19,6 +20,14 @@ export interface ListChanges extends VoterChanges {
   /** The agents fill vacancies by themselves. */
   readonly movesVotes?: boolean | undefined
 }
+
+/**
+ * Whether every majority of the next voters is one of the present voters too, so that no note can stay behind. Such a
+ * change must not wait for the notes: a new note waits for every voter, also for the dead one that the change removes.
+ */
+export const keepsMajorities = (list: AgentList, next: AgentList): boolean =>
+  quorumSize(next.voters.length) >= quorumSize(list.voters.length) &&
+  voterIds(next).every((id) => voterIds(list).includes(id))
 
 /** Undefined if nothing can change now. A configured list is first stored as it is. */
 export const nextList = ({ list, version }: OwnList, changes: ListChanges): AgentList | undefined => {

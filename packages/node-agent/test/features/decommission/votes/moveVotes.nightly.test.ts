@@ -129,3 +129,15 @@ it.effect("a vote returns to its zone, and the agents then survive the loss of a
     yield* Effect.delay(vote(...three), "10 seconds")
   }).pipe(quickly)
 )
+
+it.effect("a dead voter loses its vote although a new registry of groups is waiting for it", () =>
+  Effect.gen(function* () {
+    const { loseList, powerOff, run, says, start, stop, vote } = yield* platformOf(three)
+    yield* Effect.all([stop("n1"), stop("n2"), powerOff("n3")])
+    for (const id of ["n1", "n2"]) loseList(id)
+    yield* Effect.forEach(["n1", "n2", "n4"], (id) => start(id), { concurrency: 3 })
+    yield* vote("n1", "n2", "n4")
+    yield* says("status", /on 3 nodes/)
+    assert.match(yield* run("group create acme"), /^0: /)
+  }).pipe(quickly)
+)
