@@ -15,7 +15,7 @@ it.effect("a process that started before any number was stored does not take ove
     const network = yield* makeMemoryNetwork
     const peers = ["a", "b"].map((id) => ({ id, address: id }))
     const ran = new Set<string>()
-    const start = Effect.fnUntraced(function* (self, shards) {
+    const start = Effect.fnUntraced(function* (self: string, shards: number) {
       const scope = yield* Scope.make()
       const layer = BareShards.layer({ name: "rooms", shards, run: () => Effect.sync(() => ran.add(self)) }).pipe(
         Layer.provide(LeaseElection.layer({ self, ttl: "4 seconds" })),
@@ -28,12 +28,13 @@ it.effect("a process that started before any number was stored does not take ove
         Effect.andThen(pass(60), Fiber.join(stopping))
       )
     })
-    const stop = { a: yield* start("a", 4), b: yield* start("b", 8) }
+    const stopA = yield* start("a", 4)
+    const stopB = yield* start("b", 8)
     yield* pass(30)
     const [first] = ran
-    yield* stop[first]
+    yield* first === "a" ? stopA : stopB
     const afterStop = [...ran]
-    yield* stop[first === "a" ? "b" : "a"]
+    yield* first === "a" ? stopB : stopA
     assert.deepStrictEqual(afterStop, [first])
   }).pipe(Effect.provide([LeaseStore.layerMemory, Logger.layer([])]))
 )
