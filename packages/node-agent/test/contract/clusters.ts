@@ -81,7 +81,8 @@ export const onTestCluster = async (record) => {
   const specs = new Map()
   const callsIn = new Map()
   const layer = (self) => {
-    const [spec, note] = [specs.get(self), noteOf(record)(self)]
+    const spec = specs.get(self)
+    const note = noteOf(record)(self)
     const own = kinds({ ...spec, kind: { ...spec.kind, ...spec.extra } }, note)
     callsIn.set(self, own.callsIn)
     const jobs = spec.hasJob ? Layer.provide(job(note), ScheduledJobs.layerOnStore({ name, self })) : Layer.empty

@@ -5,6 +5,7 @@
  * A promise `needs` some things of an entrance. It either judges the entrance's one history of faults, or runs a
  * cluster of its own.
  */
+// oxlint-disable vitest/expect-expect -- The promises assert, and the tests only run them.
 import { assert, describe, expect, it } from "vitest"
 
 import { changesAfterStop, realEntrances, rollingChanges } from "./entrances.ts"
@@ -98,16 +99,19 @@ const askAround = (entrance) =>
     return { ...results, reports: events.flatMap(({ reported }) => reported ?? []) }
   })
 
+const expectRefusal = ({ start }, entrance, given, stored) =>
+  expect(start("a", { kind: { shards: given } }, entrance)).rejects.toThrow(`remembers ${stored} shards`)
+
 /** After a run with 4 shards, `through` refuses 5, takes them with `previousShards`, and then `entrance` refuses 4. */
 const expectNumberKept = async (session, entrance, through = entrance) => {
-  const { start, startAll, stopAll, untilAllRun } = session
+  const { startAll, stopAll, untilAllRun } = session
   await stopAll()
-  await expect(start("a", { kind: { shards: 5 } }, through)).rejects.toThrow(`remembers ${shards} shards`)
+  await expectRefusal(session, through, 5, shards)
   await startAll({ kind: { shards: 5, previousShards: shards } }, through)
   await untilAllRun(["shard 4"])
   await Promise.all(session.nodes.map((node) => session.ask(node, "echo")))
   await stopAll()
-  await expect(start("a", {}, entrance)).rejects.toThrow("remembers 5 shards")
+  await expectRefusal(session, entrance, shards, 5)
 }
 
 /** Only `c` has the task, and it starts last. */
@@ -247,25 +251,31 @@ const lazily = (make) => {
 export const describeEntrances = (entrances) =>
   describe.concurrent.for(Object.entries(entrances))("%s", ([title, entrance]) => {
     const shared = { entrance, history: lazily(() => suffer(entrance)), results: lazily(() => askAround(entrance)) }
-    it.for(Object.entries(promises))("%s", { timeout, concurrent: false }, async ([, { needs, run }], { skip }) => {
-      const reason = needs.map((need) => entrance.lacks[need]).find(Boolean)
-      skip(reason !== undefined, `${title} ${reason}`)
-      await run(shared)
-    })
+    it.for(Object.entries(promises))(
+      "%s",
+      { timeout, concurrent: false },
+      async ([, { needs, run: expectKept }], { skip }) => {
+        const reason = needs.map((need) => entrance.lacks[need]).find(Boolean)
+        skip(reason !== undefined, `${title} ${reason}`)
+        await expectKept(shared)
+      }
+    )
   })
 
-export const describeChanges = () => {
-  const between = (from, to) => {
-    const [before, after] = [realEntrances[from], realEntrances[to]]
-    return { before, after, subjects: subjectsOf(before).filter((subject) => subjectsOf(after).includes(subject)) }
-  }
-  const judge = (history, subjects) => {
-    const own = history.filter(({ beat }) => subjects.includes(beat))
-    expectOneHolder(own, () => true)
-    expectRisingTokens(own)
-    if (subjects.includes("job")) expectOneRunPerTick(own)
-  }
+const between = (from, to) => {
+  const before = realEntrances[from]
+  const after = realEntrances[to]
+  return { before, after, subjects: subjectsOf(before).filter((subject) => subjectsOf(after).includes(subject)) }
+}
 
+const expectOrderKept = (history, subjects) => {
+  const own = history.filter(({ beat }) => subjects.includes(beat))
+  expectOneHolder(own, () => true)
+  expectRisingTokens(own)
+  if (subjects.includes("job")) expectOneRunPerTick(own)
+}
+
+export const describeChanges = () => {
   it.concurrent.for(rollingChanges)("a rolling deploy from %s to %s", { timeout }, ([from, to]) => {
     const { after, before, subjects } = between(from, to)
     const own = { hasJob: subjects.includes("job"), hasTask: false }
@@ -277,7 +287,7 @@ export const describeChanges = () => {
         await session.start(node, own, after)
         await session.untilAllRun(subjects)
       }
-      judge(session.history(), subjects)
+      expectOrderKept(session.history(), subjects)
       if (subjects.some(isShard)) await expectNumberKept(session, before, after)
     })
   })
@@ -289,10 +299,10 @@ export const describeChanges = () => {
       await session.startAll()
       await session.untilAllRun(subjects)
       await session.stopAll()
-      if (keepsNumber) await expect(session.start("a", { kind: { shards: 5 } }, after)).rejects.toThrow("remembers")
+      if (keepsNumber !== undefined) await expectRefusal(session, after, 5, shards)
       await session.startAll({}, after)
       await session.untilAllRun(subjects)
-      judge(session.history(), subjects)
+      expectOrderKept(session.history(), subjects)
     })
   })
 

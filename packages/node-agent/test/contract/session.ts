@@ -51,14 +51,13 @@ export const withSession = async (entrance, use) => {
     },
     holderOf: (subject) => latest.get(subject).node,
     mark: (mark) => record({ at: process.hrtime.bigint(), mark }),
-    history: () => events.toSorted((one, other) => Number(one.at - other.at)),
+    history: () => events.toSorted((one, other) => (one.at < other.at ? -1 : 1)),
     events
   }
   try {
     return await use(session)
   } catch (error) {
-    console.log(logs.slice(-40).join(""))
-    throw error
+    throw new Error(`${String(error)}\n${logs.slice(-40).join("")}`, { cause: error })
   } finally {
     await cluster.close()
     rmSync(folder, { recursive: true, force: true })

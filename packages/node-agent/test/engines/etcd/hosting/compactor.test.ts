@@ -10,12 +10,10 @@ it("bounds the entries that etcd keeps in memory, on the releases that have the 
     assert.deepStrictEqual(logFlags(quota, version), ["--snapshot-count=500", "--max-wals=2"])
 })
 
+const fills = (version, heap) =>
+  isLogFillingMemory(`etcd_server_version{server_version="${version}"} 1\ngo_memstats_heap_inuse_bytes ${heap}\n`, 4e7)
+
 it("sees the log fill the memory of a release that lacks that flag", () => {
-  const fills = (version, heap) =>
-    isLogFillingMemory(
-      `etcd_server_version{server_version="${version}"} 1\ngo_memstats_heap_inuse_bytes ${heap}\n`,
-      4e7
-    )
   assert.deepStrictEqual(
     [fills("3.5.21", "1.3e+09"), fills("3.5.21", "9e+08"), fills("3.6.4", "1.3e+09")],
     [true, false, false]

@@ -96,4 +96,4 @@ const holdUp = ({ nowMillis, state }: CoordinatorTurn, space: Space, host: Space
 
 /** While these rest, the planner chooses other shards for their targets. */
 const heldUp = ({ hosts }: Space): ReadonlyArray<number> =>
-  [...hosts.values()].flatMap(({ ending, holdsUpMove }) => (holdsUpMove === true ? [...ending] : []))
+  [...hosts.values()].flatMap(({ ending, holdsUpMove }) => (holdsUpMove === true ? Array.from(ending) : []))

@@ -28,7 +28,8 @@ it("a host whose finalizer never ends gets another shard instead of that one", (
   const cluster = makeCluster({ shards: 2 }, (snapshot) => {
     const plan = planShards(snapshot, { maxMoves: Infinity })
     const mayMove = stuck !== undefined && !snapshot.resting.includes(stuck)
-    return { ...plan, moves: plan.moves.map((move) => (mayMove && move.to === "b" ? { ...move, shard: stuck } : move)) }
+    const [move] = plan.moves
+    return mayMove && move?.to === "b" ? { ...plan, moves: [{ ...move, shard: stuck }] } : plan
   })
   for (const node of ["a", "b"]) cluster.join(node)
   cluster.pass(3000)
