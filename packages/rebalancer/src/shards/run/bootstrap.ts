@@ -151,7 +151,7 @@ export const RunOptions = Schema.Struct({
 export type RunOptions = typeof RunOptions.Type
 
 /** The option `lease`, or its default at this place. */
-export const leaseOf = ({
+const leaseOf = ({
   lease,
   store
 }: {
