@@ -27,8 +27,8 @@ const computing = {
   maxConcurrency: 20
 } satisfies TestUserConfig
 
-/** In CI, simulations run at a low priority. */
-const searching = { ...computing, testTimeout: 1_200_000 } satisfies TestUserConfig
+/** In CI, long tests and simulations run at a low priority, so a busy machine leaves them little time. */
+const patient = { ...computing, testTimeout: 1_200_000 } satisfies TestUserConfig
 
 const withProcesses = {
   globalSetup: "packages/node-agent/test/e2e/bundlePrograms.ts",
@@ -44,8 +44,8 @@ const unit = {
 
 const gate = [
   unit,
-  { ...computing, name: "long", include: [files.long] },
-  { ...searching, name: "sim", include: [files.sim] },
+  { ...patient, name: "long", include: [files.long] },
+  { ...patient, name: "sim", include: [files.sim] },
   { ...withProcesses, name: "e2e", include: [files.e2e] }
 ]
 
@@ -55,7 +55,7 @@ const nightlyPart = (name: string, groupOrder: number) => {
   )
   return {
     ...(name === "search"
-      ? { ...searching, include: [files.any], exclude: [files.e2e, ...others] }
+      ? { ...patient, include: [files.any], exclude: [files.e2e, ...others] }
       : { ...withProcesses, include: own }),
     name,
     maxWorkers: Math.ceil(cores / (nightlyParts[name]?.cores ?? 1)),
