@@ -6,7 +6,10 @@
  * cluster of its own.
  */
 // oxlint-disable vitest/expect-expect -- The promises assert, and the tests only run them.
-import { assert, describe, expect, it } from "vitest"
+// Vitest's own `rejects` can blame another test that runs at the same time.
+import { rejects } from "node:assert/strict"
+
+import { assert, describe, it } from "vitest"
 
 import { changesAfterStop, realEntrances, rollingChanges } from "./entrances.ts"
 import { shards, subjectsOf, withSession } from "./session.ts"
@@ -100,7 +103,7 @@ const askAround = (entrance) =>
   })
 
 const expectRefusal = ({ start }, entrance, given, stored) =>
-  expect(start("a", { kind: { shards: given } }, entrance)).rejects.toThrow(`remembers ${stored} shards`)
+  rejects(start("a", { kind: { shards: given } }, entrance), new RegExp(`remembers ${stored} shards`))
 
 /** After a run with 4 shards, `through` refuses 5, takes them with `previousShards`, and then `entrance` refuses 4. */
 const expectNumberKept = async (session, entrance, through = entrance) => {
@@ -202,8 +205,7 @@ const promises = {
   },
   "an unknown option of the entrance is refused": {
     needs: [],
-    run: ({ entrance }) =>
-      withSession(entrance, ({ start }) => expect(start("a", { extra: { leese: 1 } })).rejects.toThrow("leese"))
+    run: ({ entrance }) => withSession(entrance, ({ start }) => rejects(start("a", { extra: { leese: 1 } }), /leese/))
   },
   "another number of shards is refused": {
     needs: ["shards", "disk"],
