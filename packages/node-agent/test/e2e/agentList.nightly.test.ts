@@ -101,6 +101,11 @@ it("a voter that missed the first list votes with its folder, and not with an em
     () => readdir(stateOf("n3")),
     (files) => files.includes("founder")
   )
+  // A new note needs every voter once.
+  await eventually(
+    async () => JSON.parse(await readFile(join(stateOf("n3"), "decisions.json"), "utf8")),
+    ({ term }) => term > 0
+  )
   await kill("n3")
   await write("n4", [...founders, "n4"])
   await writeFile(fileOf("n4"), (await readFile(fileOf("n4"), "utf8")).replace("interval:", "join: true, interval:"))
