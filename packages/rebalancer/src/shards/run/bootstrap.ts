@@ -151,13 +151,8 @@ export const RunOptions = Schema.Struct({
 export type RunOptions = typeof RunOptions.Type
 
 /** The option `lease`, or its default at this place. */
-const leaseOf = ({
-  lease,
-  store
-}: {
-  readonly lease?: Duration.Duration
-  readonly store?: Store
-}): Duration.Duration => lease ?? (isKubernetes(store) ? kubernetesLease : Duration.seconds(4))
+const leaseOf = ({ lease, store }: { readonly lease?: Duration.Duration; readonly store?: Store }): Duration.Duration =>
+  lease ?? (isKubernetes(store) ? kubernetesLease : Duration.seconds(4))
 
 /** A port, a file or the store cannot be opened, or the store shows that an option is wrong. */
 export type BootstrapFailure = Layer.Error<ReturnType<typeof bootstrapAmongPeers | typeof bootstrapAtStore>>
