@@ -125,6 +125,11 @@ export class Election extends Context.Service<
     /** Lets shards start without a wait after all voters have stopped in order. Undefined on a node without a vote. */
     readonly stopRecord?: StopRecord | undefined
     /**
+     * Returns once this node has stored a vote. A voter without one must not count as ready: a rollout would go on to
+     * the next voter, until none remembers the earlier leaders. Undefined on a node without a vote.
+     */
+    readonly untilVoted?: Effect.Effect<void> | undefined
+    /**
      * After `true`, this node leads only if no other member can, until it passes `false`. A draining node uses this. A
      * leader first hands over, as it would to a smaller id. Without this method, the strategy decides how long a node
      * stays out after `resign`.

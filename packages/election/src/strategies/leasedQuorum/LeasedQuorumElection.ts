@@ -183,6 +183,7 @@ const vote = Effect.fnUntraced(function* (options: typeof LeasedQuorumOptions.Ty
     failOver: failOverOf(options, transport),
     survivesRestarts: store.survivesRestarts ?? false,
     stopRecord,
+    untilVoted: node.until(({ acceptor }) => acceptor.promised > 0),
     changes,
     whileLeader: work.whileLeader,
     resign: resign.pipe(uninterrupted(scope), Effect.withSpan("LeasedQuorumElection.resign")),

@@ -78,6 +78,11 @@ const forwardTo = (role: SubscriptionRef.SubscriptionRef<Role>): Election["Servi
     get stopRecord() {
       return now().stopRecord
     },
+    untilVoted: SubscriptionRef.changes(role).pipe(
+      Stream.switchMap(({ election }) => Stream.fromEffect(election.untilVoted ?? Effect.void)),
+      Stream.runHead,
+      Effect.asVoid
+    ),
     leadership: ask(({ leadership }) => Effect.map(leadership, neverFalling)),
     isLeader: ask(({ isLeader }) => isLeader),
     quorum: ask(({ quorum }) => quorum),

@@ -74,7 +74,7 @@ export const makeClusterShards = Effect.fnUntraced(function* <State, R, R2>(inpu
     read: effectRead(reader),
     ready: Effect.raceFirst(
       stopped,
-      host.until(() => host.state.isReady === true && !Deferred.isDoneUnsafe(leaving))
+      Effect.flatMap(joined.untilReady, () => (Deferred.isDoneUnsafe(leaving) ? stopped : Effect.void))
     ),
     owned: host.ownedChanges,
     drain: Effect.raceFirst(

@@ -28,7 +28,7 @@ export const guardCount = Effect.fnUntraced(function* ({ interval, name, previou
     Effect.tapError(({ message }) =>
       Effect.logWarning(waits, { name, reason: message }).pipe(logSeldom(`number of shards: ${name}`))
     ),
-    Effect.retry(Schedule.spaced("200 millis")),
+    Effect.retry(Schedule.min([Schedule.exponential("200 millis"), Schedule.spaced("1 second")])),
     Effect.orDie,
     Effect.flatMap(compare)
   )

@@ -59,7 +59,11 @@ export const joinShards = Effect.fnUntraced(function* <State, R, R2>(
   yield* Effect.forkScoped(Effect.andThen(accepted, count.keep))
   if (copies !== undefined) yield* announceCopies(copies, host, options.standbys)
   yield* reportShards(options, host, hosted)
-  const firstReady = yield* Effect.forkScoped(host.until(() => host.state.isReady === true))
+  const untilReady = Effect.andThen(
+    election.untilVoted ?? Effect.void,
+    host.until(() => host.state.isReady === true)
+  )
+  const firstReady = yield* Effect.forkScoped(untilReady)
   yield* node.open(name, {
     asked: (from, ask) => host.apply({ _tag: "Asked", from, ask }),
     isReady: () => firstReady.pollUnsafe()?._tag === "Success" && !host.state.draining,
@@ -70,5 +74,5 @@ export const joinShards = Effect.fnUntraced(function* <State, R, R2>(
     keepRunning("shards"),
     Effect.forkScoped
   )
-  return { host, node, timing, ...hosted, ...(yield* makeOwnerLookup(host.state.owners)) }
+  return { host, node, timing, untilReady, ...hosted, ...(yield* makeOwnerLookup(host.state.owners)) }
 })

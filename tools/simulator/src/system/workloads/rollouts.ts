@@ -144,8 +144,6 @@ class Cluster {
         if (!plan.hasVolumes) host.disk.replace(stateFile, undefined)
         this.#deploy(host, next)
         await this.#until(() => (this.#isReady(host) ? undefined : `${host.name} is not ready`))
-        // As the manual demands: beside a dead voter, the next file may go only once this voter has voted again.
-        if (plan.dead !== undefined && !plan.hasVolumes) await timeline.sleep(2 * longMillis)
         await timeline.sleep(random.pick([0, random.between(0, longMillis)]))
       }
       for (const id of removed) await this.#stop(this.hostOf(id))
