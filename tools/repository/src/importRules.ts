@@ -10,6 +10,7 @@ const root = "packages/node-agent/src/"
 const floors: Readonly<Record<string, ReadonlyArray<string>>> = {
   "packages/election/src/": [
     "core",
+    "deaths",
     "leadership Election.ts",
     "EngineReading.ts",
     "ConsensusGroups.ts",

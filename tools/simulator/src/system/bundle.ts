@@ -17,15 +17,17 @@ import type { World } from "./world/World.ts"
 
 const modelStore = fileURLToPath(new URL("entries/modelStore.ts", import.meta.url))
 const batchedStore = fileURLToPath(new URL("entries/batchedStore.ts", import.meta.url))
+const modelWitness = fileURLToPath(new URL("entries/modelWitness.ts", import.meta.url))
 
 /** Leaves out what no workload runs: the real stores and their drivers, and the web pages. */
 const models: Plugin = {
   name: "models",
   resolveId: {
     filter: {
-      id: /\/(store|stores\/\w+)\/(rqlite|etcd|kubernetes|postgres|redis|sqlite)(\.ts)?$|\/builtPage\.ts$/
+      id: /\/(store|stores\/\w+)\/(rqlite|etcd|kubernetes|postgres|redis|sqlite)(\.ts)?$|\/(builtPage|machineWitness)\.ts$/
     },
     handler: (id) => {
+      if (id.endsWith("/machineWitness.ts")) return modelWitness
       if (/rqlite(\.ts)?$/.test(id)) return modelStore
       return id.endsWith("/postgres.ts") ? batchedStore : { id, external: true }
     }

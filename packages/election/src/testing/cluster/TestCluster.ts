@@ -3,6 +3,7 @@ import { NodeId } from "@coterie/membership"
 import { checkOptions, duration, type TimeInput, withDefault, wrongOption } from "@coterie/membership/internal/options"
 import { Clock, Context, type Duration, Effect, Exit, Fiber, type Layer, Option, Random, Schema, Scope } from "effect"
 
+import { VirtualMachine } from "../../deaths/core/VirtualMachine.ts"
 import { Election } from "../../Election.ts"
 import type { VotedUnder } from "../../strategies/leasedQuorum/core/votedUnder.ts"
 import type { PromiseStore } from "../../strategies/leasedQuorum/PromiseStore.ts"
@@ -23,6 +24,8 @@ export interface TestClusterOptions<A, E, R> {
   readonly voters?: ReadonlyArray<NodeId> | undefined
   /** The nodes that do not run until the test starts them. Default: none. */
   readonly stopped?: ReadonlyArray<NodeId> | undefined
+  /** The name of each node's machine, such as `{ a: "m1", b: "m1" }`. Default: each node has a machine of its own name. */
+  readonly machines?: Readonly<Record<NodeId, string>> | undefined
   /** `SwimMembership` or `HeartbeatMembership`. Default `swim`. */
   readonly membership?: "swim" | "heartbeats" | undefined
   /**
@@ -52,10 +55,17 @@ export interface TestCluster<A, E = never> {
   readonly advance: (time: Duration.Input) => Effect.Effect<void>
   /** Starts a node with the votes that it had, and waits until its layer is built. Fails with the layer's error. */
   readonly start: (node: NodeId) => Effect.Effect<void, E>
+  /** Makes a node run on this machine from its next start. It keeps its votes. */
+  readonly relocate: (node: NodeId, machine: string) => Effect.Effect<void>
   /** Stops a node gracefully: its finalizers run, it hands leadership over, and it leaves the cluster. */
   readonly stop: (node: NodeId) => Effect.Effect<void>
-  /** Halts a node at once. Its fibers do nothing more, and its finalizers run only when the cluster closes. */
+  /**
+   * Halts a node's machine at once, with all nodes on it, so the others wait for their leases to expire. Their fibers
+   * do nothing more, and their finalizers run only when the cluster closes.
+   */
   readonly crash: (node: NodeId) => Effect.Effect<void>
+  /** Like `crash`, but halts only the node, as `kill -9` does. Any node on its machine can then prove its death. */
+  readonly kill: (node: NodeId) => Effect.Effect<void>
   /**
    * Halts a node without interrupting it, as a long garbage collection or a frozen machine does. Time goes on, and no
    * message reaches the node. A `run` on it waits for `resume`.
@@ -75,13 +85,15 @@ const Options = Schema.Struct({
   nodes: withDefault(Schema.Array(NodeId).check(Schema.isMinLength(1), Schema.isUnique()), ["a", "b", "c"]),
   voters: Schema.optionalKey(Schema.Array(NodeId)),
   stopped: withDefault(Schema.Array(NodeId), []),
+  machines: withDefault(Schema.Record(Schema.String, Schema.String), {}),
   membership: withDefault(Schema.Literals(["swim", "heartbeats"]), "swim"),
   seed: withDefault(Schema.Finite, 1),
   timeout: duration("2 minutes")
 }).check(
   Schema.makeFilter((options) => {
-    const wrong = (["voters", "stopped"] as const).find((list) =>
-      (options[list] ?? []).some((id) => !options.nodes.includes(id))
+    const named = { ...options, machines: Object.keys(options.machines) }
+    const wrong = (["voters", "stopped", "machines"] as const).find((list) =>
+      (named[list] ?? []).some((id) => !options.nodes.includes(id))
     )
     return wrong === undefined
       ? undefined
@@ -123,6 +135,8 @@ const make = Effect.fnUntraced(function* <A, E, R>(
   const network = yield* testNetworks[options.membership]({ nodes, voters })
   const { advance, finish, poll, settle } = yield* makeWaits(options.timeout, seed)
   const disks = new Map(nodes.map((node) => [node, makeVotes()]))
+  const machines = new Map<string, VirtualMachine>()
+  const places = new Map(Object.entries(options.machines))
   const running = new Map<NodeId, TestProcess<A, E>>()
   const started: Array<TestProcess<A, E>> = []
 
@@ -153,7 +167,11 @@ const make = Effect.fnUntraced(function* <A, E, R>(
   const launch = Effect.fnUntraced(function* (self: NodeId) {
     const votes = disks.get(self) ?? (yield* unknown(self))
     if (running.has(self)) return yield* fail(`${self} is already running`)
-    const own = { self, votes, network, layer: input.layer(self), seed: `${seed} ${started.length}` }
+    const place = places.get(self) ?? self
+    const machine = machines.get(place) ?? new VirtualMachine()
+    machines.set(place, machine)
+    const index = started.length
+    const own = { self, votes, network, machine, index, layer: input.layer(self), seed: `${seed} ${index}` }
     const process = yield* Effect.provideContext(startTestProcess(own), shared)
     running.set(self, process)
     started.push(process)
@@ -180,6 +198,13 @@ const make = Effect.fnUntraced(function* <A, E, R>(
     )
   })
   const start = (node: NodeId) => Effect.andThen(launch(node), awaitStart(node))
+  const crash = Effect.fnUntraced(function* (node: NodeId) {
+    const { machine } = yield* processOf(node)
+    const victims = [...running].filter(([, process]) => process.machine === machine)
+    for (const [, process] of victims) process.pause()
+    machine.clear()
+    for (const [victim] of victims) yield* end(victim, "crash")
+  })
 
   const findLeader = Effect.gen(function* () {
     for (const [node, { building }] of running) {
@@ -235,8 +260,10 @@ const make = Effect.fnUntraced(function* <A, E, R>(
       ),
     advance,
     start,
+    relocate: (node, machine) => (disks.has(node) ? Effect.sync(() => void places.set(node, machine)) : unknown(node)),
     stop: (node) => end(node, "stop"),
-    crash: (node) => end(node, "crash"),
+    crash,
+    kill: (node) => end(node, "crash"),
     pause: Effect.fnUntraced(function* (node) {
       const process = yield* processOf(node)
       if (paused.has(node)) return yield* fail(`${node} is already paused`)

@@ -1,7 +1,10 @@
 /** One run of a node in a test cluster, from its start to its stop or crash. */
 import { type Heartbeats, Membership, type NodeId, type PeerCalls } from "@coterie/membership"
-import { Context, Effect, Exit, type Fiber, Layer, Metric, Random, Scope } from "effect"
+import { Clock, Context, Effect, Exit, type Fiber, Layer, Metric, Random, Scope } from "effect"
 
+import type { VirtualMachine } from "../../deaths/core/VirtualMachine.ts"
+import { DeathProofs } from "../../deaths/DeathProofs.ts"
+import { type VirtualProcess, virtualWitness } from "../../deaths/virtualWitness.ts"
 import type { Election } from "../../Election.ts"
 import { HeartbeatLeaseTransport } from "../../strategies/leasedQuorum/HeartbeatLeaseTransport.ts"
 import { LeasedQuorumElection } from "../../strategies/leasedQuorum/LeasedQuorumElection.ts"
@@ -14,6 +17,7 @@ export type TestNodeServices = Membership | Heartbeats | PeerCalls | Election
 
 /** A process that has begun to build its layers. */
 export interface TestProcess<A, E> {
+  readonly machine: VirtualMachine
   /** Builds the layers. */
   readonly building: Fiber.Fiber<Context.Context<A | TestNodeServices>, E>
   /** Runs an effect on a fiber of this process, with a scope of its own. Both end with the process at the latest. */
@@ -25,7 +29,7 @@ export interface TestProcess<A, E> {
   /** Halts every fiber until `resume`. */
   readonly pause: () => void
   readonly resume: () => void
-  /** Halts every fiber, and frees the address. */
+  /** Halts every fiber, frees the address, and lets the machine prove the death. */
   readonly crash: Effect.Effect<void>
   /** Runs the finalizers, and ends the remaining fibers. After a crash, that releases what the process still holds. */
   readonly stop: Effect.Effect<void>
@@ -36,6 +40,9 @@ interface TestProcessOptions<A, E, R> {
   readonly layer: Layer.Layer<A, E, R>
   readonly network: TestNetwork
   readonly votes: PromiseStore["Service"]
+  readonly machine: VirtualMachine
+  /** How many processes the cluster has started before this one. */
+  readonly index: number
   readonly seed: string
 }
 
@@ -44,9 +51,17 @@ const leaveAtClose = Layer.effectDiscard(Membership.use(({ leave }) => Effect.ad
 
 /** Starts a process with its own scheduler, timers, random numbers and metrics. */
 export const startTestProcess = Effect.fnUntraced(function* <A, E, R>(options: TestProcessOptions<A, E, R>) {
-  const { layer, network, seed, self, votes } = options
+  const { index, layer, machine, network, seed, self, votes } = options
   const { halt, interruptAll, interruptHalted, resume, services } = yield* makeHaltableRuntime
+  const clock = yield* Clock.Clock
+  const virtual: VirtualProcess = {
+    name: String(index),
+    machine,
+    nowMillis: () => clock.currentTimeMillisUnsafe(),
+    post: (callback) => callback()
+  }
   const own = services.pipe(
+    Context.add(DeathProofs, virtualWitness(virtual)),
     Context.add(Random.Random, yield* Random.withSeed(Random.Random, seed)),
     Context.add(Metric.MetricRegistry, new Map())
   )
@@ -72,6 +87,7 @@ export const startTestProcess = Effect.fnUntraced(function* <A, E, R>(options: T
   const building = yield* fork(build)
   const freeAddress = Scope.close(addressScope, Exit.void)
   return {
+    machine,
     building,
     fork: Effect.fnUntraced(function* (effect) {
       const inner = yield* Scope.fork(scope)
@@ -83,6 +99,7 @@ export const startTestProcess = Effect.fnUntraced(function* <A, E, R>(options: T
     crash: Effect.suspend(() => {
       ended = "crashed"
       halt()
+      machine.kill(virtual)
       return freeAddress
     }),
     stop: Effect.suspend(() => {

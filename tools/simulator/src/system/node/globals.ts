@@ -22,7 +22,8 @@ export const globalNames = [
   "crypto",
   "fetch",
   "mathRandom",
-  "requestOfStore"
+  "requestOfStore",
+  "virtualProcess"
 ] as const
 
 /** The globals of a process. */
@@ -51,7 +52,8 @@ export const globalsOf = (process: Process, world: World) => {
     crypto: cryptoOf(process),
     fetch: undefined,
     mathRandom: () => process.random.next(),
-    requestOfStore: world.store.connect(process)
+    requestOfStore: world.store.connect(process),
+    virtualProcess: process.virtual
   } satisfies Record<(typeof globalNames)[number], unknown>
 }
 

@@ -21,6 +21,8 @@ export class Environment {
   readonly violations: Array<Violation> = []
   /** The process whose callback ran last. */
   running: { readonly name: string; readonly isAlive: boolean } | undefined
+  /** How many processes have started. */
+  started = 0
   /** While this is true, the user's code may misbehave. */
   isStormy = true
   /** The true time at which the last fault ends. An orderly stop is no fault. */

@@ -1,4 +1,6 @@
 /** A machine: an address, clocks of its own, and a disk. */
+import { VirtualMachine } from "@coterie/election/-/src/deaths/core/VirtualMachine.ts"
+
 import type { Random } from "../../Random.ts"
 import { Disk } from "./Disk.ts"
 import type { Timeline } from "./Timeline.ts"
@@ -14,6 +16,8 @@ export class Host {
   readonly name: string
   readonly address: string
   readonly disk = new Disk()
+  /** The files that prove the deaths of its processes. */
+  readonly machine = new VirtualMachine()
   zone: string | undefined
   /** Milliseconds on this machine in one true millisecond. */
   readonly clockRate: number
@@ -56,6 +60,7 @@ export class Host {
     this.isOn = false
     this.powerCuts++
     this.disk.losePower()
+    this.machine.clear()
     // A process that started during a suspension would have a clock that stands still.
     this.#timeline.after(millis, () => (this.isOn = this.#asleepAtMillis === undefined))
   }

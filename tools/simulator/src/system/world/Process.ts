@@ -4,6 +4,8 @@
  */
 import { EventEmitter } from "node:events"
 
+import type { VirtualProcess } from "@coterie/election/-/src/deaths/virtualWitness.ts"
+
 import { makeRandom, type Random } from "../../Random.ts"
 import type { Environment } from "./Environment.ts"
 import type { Host } from "./Host.ts"
@@ -28,6 +30,8 @@ export class Process {
   readonly world: Environment
   readonly random: Random
   readonly handles = new Set<Handle>()
+  /** How its machine knows it. */
+  readonly virtual: VirtualProcess
   /** The listeners of Node's `process`. */
   readonly events = new EventEmitter()
   /** Resolves with how the process has ended. */
@@ -57,6 +61,12 @@ export class Process {
     this.world = world
     this.host = host
     this.name = name
+    this.virtual = {
+      name: `p${++world.started}`,
+      machine: host.machine,
+      nowMillis: () => host.wallMillis(),
+      post: (callback) => this.post(callback)
+    }
     this.random = makeRandom(Math.floor(world.random.next() * 2 ** 31))
     const { promise, resolve } = Promise.withResolvers<Ending>()
     this.ended = promise
@@ -132,6 +142,7 @@ export class Process {
     this.isAlive = false
     this.#backlog = []
     for (const handle of this.handles) handle.abandon?.()
+    this.host.machine.kill(this.virtual)
     this.#end(ending)
   }
 
