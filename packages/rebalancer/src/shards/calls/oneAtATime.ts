@@ -16,11 +16,15 @@ export const patientMillis = 60_000
 /** Above this many open calls, a shard keeps its last places for the keys that have fewer calls waiting than this. */
 const crowded = { open: 18_000, waiting: 10 }
 
+/** Whether a key with so many open calls must leave the shard's last places to other keys. */
+export const isCrowding = (open: KeyQueueOptions["open"], calls: number): boolean =>
+  open.call > crowded.open && calls >= crowded.waiting
+
 const overloaded = (_tag: NoAnswer["_tag"], detail: string): NoAnswer => ({ _tag, code: "overloaded", detail })
 
 const busy = overloaded("Retry", "earlier calls of its key had not ended")
 const tooLate = overloaded("NotRun", "the calls of its key take so long that this one could not have finished in time")
-const crowdedOut = overloaded(
+export const crowdedOut = overloaded(
   "NotRun",
   `the shard has over ${crowded.open} calls open, and at least ${crowded.waiting} of them wait for this key`
 )
@@ -72,6 +76,10 @@ export class KeyQueues {
     }
   }
 
+  waitingAt(key: string): number {
+    return this.#held.get(key)?.waiting.size ?? 0
+  }
+
   /** Ends the calls that wait for a key, without running them. */
   refuse(key: string, reply: NoAnswer): void {
     for (const { giveUp } of this.#held.get(key)?.waiting ?? []) giveUp(reply)
@@ -99,7 +107,7 @@ export class KeyQueues {
     const { backlog, waiting } = queue
     const method = methodOf?.(asked)
     const mayBeLate = method !== undefined && attempt.waitMillis < patientMillis
-    const isCrowdedOut = open.call > crowded.open && waiting.size >= crowded.waiting
+    const isCrowdedOut = isCrowding(open, waiting.size)
     if (isCrowdedOut || (mayBeLate && waiting.size > 0 && backlog.millisUntilEndOf(method) > attempt.waitMillis)) {
       if (mayBeLate) backlog.refuse(method, monotonicMillisOf(clock))
       run.end(isCrowdedOut ? crowdedOut : tooLate)

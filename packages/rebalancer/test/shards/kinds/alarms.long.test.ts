@@ -152,19 +152,6 @@ it.effect("an alarm waits for its key's turn, and earlier calls can still cancel
   })
 )
 
-it.effect("a shard runs eight alarms at a time, the earliest first", () =>
-  Effect.gen(function* () {
-    const stored = new Map(Array.from({ length: 60 }, (_, index) => [`k${index}`, -index]))
-    const { rings, until } = yield* start({ stored, alarm: () => Effect.sleep(30_000) })
-    yield* until(10_000)
-    assert.lengthOf(rings, 8 * Timers.shards)
-    assert.includeMembers(
-      rings.map(([key]) => key),
-      ["k59", "k58", "k57"]
-    )
-  })
-)
-
 it.effect("alarms that keep hanging leave places for the others", () =>
   Effect.gen(function* () {
     const stored = new Map(Array.from({ length: 40 }, (_, index) => [`k${index}`, 0]))

@@ -20,10 +20,12 @@ import { describeThrown } from "../../calls/values.ts"
 import { Link, LinkedList } from "../../core/LinkedList.ts"
 import { showKey } from "../../core/showKey.ts"
 import type { ShardQuestion } from "../../model/ShardQuestion.ts"
+import type { CallCounts } from "./recentCalls.ts"
 import type { WarnAboutKey } from "./warnAboutKey.ts"
 
-export interface Entity<Handlers> {
+export interface Entity<Handlers> extends CallCounts {
   readonly key: string
+  readonly builtAtMillis: number
   state: "building" | "live" | "closing"
   handlers: Handlers | undefined
   readonly scope: Scope.Closeable
@@ -68,8 +70,8 @@ export interface EntityTableOptions<Handlers> {
   readonly limit: number
   readonly warn: WarnAboutKey
   readonly onBuilt: (entity: Entity<Handlers>) => void
-  /** Ends the calls that wait for a key's turn. */
-  readonly refuseQueued: (key: string, reply: NoAnswer) => void
+  /** Must end the calls that wait for the key's turn, with this reply. */
+  readonly onBuildFailed: (key: string, reply: NoAnswer, thrown: unknown) => void
 }
 
 /** With its attributes built in: `Metric.withAttributes` makes a context at each update. */
@@ -101,6 +103,8 @@ const stillBuilding: NoAnswer = { _tag: "Retry", code: "starting", detail: "its 
 const stillClosing: NoAnswer = { _tag: "Retry", code: "starting", detail: "its previous entity was still closing" }
 
 export class EntityTable<Handlers> {
+  /** The entities whose build or closing takes time, and since when. To be read only. */
+  readonly watched = new Map<Entity<Handlers>, number>()
   readonly #options: EntityTableOptions<Handlers>
   readonly #entities = new Map<string, Entity<Handlers>>()
   /** The live entities without users, the one that has been idle longest first. */
@@ -118,6 +122,19 @@ export class EntityTable<Handlers> {
     this.#population = populations.get(options.clock) ?? { count: 0, closing: 0, idle: new LinkedList() }
     populations.set(options.clock, this.#population)
     this.#sweep = makeAlarm(options.clock, (nowMillis) => this.#closeIdle(nowMillis))
+  }
+
+  get size(): number {
+    return this.#entities.size
+  }
+
+  /** The key's entity, in any state. */
+  get(key: string): Entity<Handlers> | undefined {
+    return this.#entities.get(key)
+  }
+
+  all(): Iterable<Entity<Handlers>> {
+    return this.#entities.values()
   }
 
   /** A handler that calls `start` as soon as the key has a live entity. */
@@ -200,6 +217,7 @@ export class EntityTable<Handlers> {
     entity.watch?.clear()
     entity.watch = makeAlarm(clock, () => warn(`${message} after ${millis / 1000} s`, entity.key))
     entity.watch.setIn(millis)
+    this.watched.set(entity, monotonicMillisOf(clock))
   }
 
   #wait(start: Start<Handlers>, asked: ShardQuestion<unknown>, run: HandlerRun, countWaiting?: CountWaiting): Abort {
@@ -248,6 +266,10 @@ export class EntityTable<Handlers> {
     const held = { name: run.attempt.name, key, isHeld: true }
     const entity: Entity<Handlers> = {
       key,
+      builtAtMillis: monotonicMillisOf(run.clock),
+      minute: 0,
+      calls: 0,
+      callsBefore: 0,
       state: "building",
       handlers: undefined,
       scope: Scope.makeUnsafe(),
@@ -293,6 +315,7 @@ export class EntityTable<Handlers> {
     entity.held.isHeld = false
     entity.watch?.clear()
     entity.watch = undefined
+    this.watched.delete(entity)
     this.#gauge?.modifyUnsafe(1, this.#options.services)
     this.#options.onBuilt(entity)
     this.#startWaiting(entity)
@@ -310,7 +333,7 @@ export class EntityTable<Handlers> {
   }
 
   #fail(entity: Entity<Handlers>, thrown: unknown): void {
-    const { refuseQueued, warn } = this.#options
+    const { onBuildFailed, warn } = this.#options
     const detail = `its entity could not be built: ${describeThrown(thrown)}`
     const reply: NoAnswer = { _tag: "NotRun", code: "shardFailing", detail }
     const waiting = [...(entity.waiting ?? [])]
@@ -318,7 +341,7 @@ export class EntityTable<Handlers> {
     this.close(entity)
     // A call that counts as failed is logged.
     if (waiting.length === 0) warn("an entity could not be built", entity.key, Cause.fail(thrown))
-    refuseQueued(entity.key, reply)
+    onBuildFailed(entity.key, reply, thrown)
     for (const waiter of waiting) {
       waiter.run.count(Cause.fail(thrown))
       waiter.refuse(reply)
@@ -340,7 +363,9 @@ export class EntityTable<Handlers> {
     )
   }
 
-  #remove({ held, key, waiting, watch }: Entity<Handlers>): void {
+  #remove(entity: Entity<Handlers>): void {
+    const { held, key, waiting, watch } = entity
+    this.watched.delete(entity)
     this.#population.closing--
     watch?.clear()
     held.isHeld = false

@@ -60,8 +60,8 @@ type ServicesOf<Handler> = Handler extends (...args: never) => infer Handled
       : never
   : never
 
-/** Options of a kind's `entities`. */
-export interface EntityOptions {
+/** Options of a kind's `entities`. `Method` is the name of any of its methods. */
+export interface EntityOptions<Method extends string = never> {
   /** How long an entity may have no call and no open stream before it is closed. It may be infinite. Default 1 min. */
   readonly idle?: TimeInput | undefined
   /**
@@ -69,6 +69,10 @@ export interface EntityOptions {
    * longest. Default 250,000.
    */
   readonly limit?: number | undefined
+  /** The methods that skip their key's queue. They run beside each other, and beside the key's other calls and alarm. */
+  readonly concurrent?: ReadonlyArray<Method> | undefined
+  /** How many alarms of this kind a process runs at a time, over all its shards. Default 1,000. */
+  readonly alarmsAtOnce?: number | undefined
 }
 
 /** A time of day. A number is in ms since 1970. */
@@ -110,18 +114,18 @@ export interface KindEntities<Rpcs extends Rpc.Any, Own = never> {
   ) => Handlers
   /**
    * Serves the shard's keys until the scope closes, and returns at once. `build` makes a key's handlers at its first
-   * call, in a scope that closes when the key is idle or its shard leaves. A key's calls run one at a time, each in its
-   * own scope. The option `alarms` and the members of `EntityAlarm` go together. An invalid option is a defect
-   * (`OptionInvalid`).
+   * call, in a scope that closes when the key is idle or its shard leaves. A key's calls run one at a time, unless they
+   * are `concurrent`, each in its own scope. The option `alarms` and the members of `EntityAlarm` go together. An
+   * invalid option is a defect (`OptionInvalid`).
    */
   readonly entities: {
     <Handlers extends WithAlarm<Rpcs>, R = never, R2 = never>(
       build: (key: string) => Effect.Effect<Handlers, unknown, R>,
-      options: EntityOptions & AlarmOptions<R2>
+      options: EntityOptions<Rpcs["_tag"]> & AlarmOptions<R2>
     ): Effect.Effect<void, never, R | R2 | EntitiesNeed<Handlers, Own>>
     <Handlers extends WithoutAlarm<Rpcs>, R = never>(
       build: (key: string) => Effect.Effect<Handlers, unknown, R>,
-      options?: EntityOptions & { readonly alarms?: never }
+      options?: EntityOptions<Rpcs["_tag"]> & { readonly alarms?: never }
     ): Effect.Effect<void, never, R | EntitiesNeed<Handlers, Own>>
   }
 }

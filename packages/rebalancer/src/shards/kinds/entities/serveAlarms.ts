@@ -2,6 +2,7 @@
  * The alarms of one shard's entities. An alarm is the owner's call to itself, so it has a key's turn, the check of the
  * lease and the handover in common with every other call. `WakeUps.ts` says when that call is made.
  */
+import { monotonicMillisOf } from "@coterie/membership"
 import { makeAlarm } from "@coterie/membership/internal/alarm"
 import { Cause, Clock, DateTime, Effect, Option, Predicate, Random, Result, type Scope } from "effect"
 
@@ -16,10 +17,12 @@ import { RequestHandler } from "../../host/requestHandler.ts"
 import { ShardLease } from "../../model/ShardLease.ts"
 import { errorCodec } from "../errorCodec.ts"
 import { asAnnotated, messageCodec } from "../messageCodec.ts"
+import { AlarmPlaces } from "./AlarmPlaces.ts"
 import type { Entity, EntityTable } from "./EntityTable.ts"
+import type { Failures } from "./Failures.ts"
 import type { Method } from "./methodCodecs.ts"
 import type { AlarmOptions, EntityAlarm } from "./Methods.ts"
-import { horizonMillis, pauseMillis, type Wake, WakeUps } from "./WakeUps.ts"
+import { horizonMillis, pauseMillis, type Wake, WakeUps, type Waking } from "./WakeUps.ts"
 import { warnAboutKey } from "./warnAboutKey.ts"
 
 /** The limit of one load, and of one alarm. */
@@ -27,7 +30,13 @@ const timeoutMillis = 60_000
 
 const rowsPerTurn = 5000
 
-/** The `type` of the call, which no method of a user has. Its payload says whether the time comes from a load. */
+/** Between two loads, the time of day is read this often, in case it has been set forward. */
+const clockCheckMillis = 30_000
+
+/** A database may round a deadline down, to the second. */
+const roundingMillis = 1000
+
+/** The `type` of the call, which no method of a user has. */
 export const alarmType = "~alarm"
 
 export const alarmMethod: Method = {
@@ -36,20 +45,22 @@ export const alarmMethod: Method = {
   isTraced: { client: false, server: true },
   request: {
     encode: asAnnotated,
-    decode: (sent) => {
-      const { value } = asAnnotated(sent)
-      return { method: alarmMethod, payload: Predicate.hasProperty(value, "payload") && value.payload === true }
-    }
+    decode: () => ({ method: alarmMethod, payload: undefined })
   },
   reply: messageCodec(undefined),
   error: errorCodec()
 }
 
-/** The reply to that call: the entity's next deadline, or why it has to be asked again. */
-type Rung = number | "never" | "unchanged" | "closed"
+/** The reply to that call. `next` is the entity's deadline. JSON lacks `Infinity`, and V8's format is much slower. */
+interface Rung {
+  readonly outcome: "rung" | "notDue" | "unchanged"
+  readonly next: number | null
+}
 
-/** JSON lacks `Infinity`, and V8's format is several times as slow. */
-const rungOf = (deadlineMillis: number): Rung => (deadlineMillis === Infinity ? "never" : deadlineMillis)
+const rungOf = (outcome: Rung["outcome"], deadlineMillis: number): Rung => ({
+  outcome,
+  next: deadlineMillis === Infinity ? null : deadlineMillis
+})
 
 /** Throws for anything that is no time. */
 const millisOf = (time: unknown, what: () => string): number => {
@@ -70,21 +81,12 @@ const alarmOf = ({ handlers }: WithDeadline) =>
 const deadlineOf = (entity: WithDeadline): number => millisOf(alarmOf(entity).alarmAt() ?? Infinity, () => "alarmAt()")
 
 /** The handler of the call. */
-export const ringIfDue = Effect.fnUntraced(function* <Handlers extends object>(
-  table: EntityTable<Handlers>,
-  entity: Entity<Handlers>,
-  isLoaded: unknown
-): Effect.fn.Return<Rung, unknown> {
+export const ringIfDue = Effect.fnUntraced(function* (entity: WithDeadline): Effect.fn.Return<Rung, unknown> {
   const before = deadlineOf(entity)
-  if (before <= (yield* Clock.currentTimeMillis)) {
-    yield* alarmOf(entity).alarm()
-    const after = deadlineOf(entity)
-    return after === before ? "unchanged" : rungOf(after)
-  }
-  if (isLoaded !== true) return rungOf(before)
-  // The database may have a write that the entity has missed, such as one that failed and was committed all the same.
-  table.close(entity)
-  return "closed"
+  if (before > (yield* Clock.currentTimeMillis)) return rungOf("notDue", before)
+  yield* alarmOf(entity).alarm()
+  const after = deadlineOf(entity)
+  return rungOf(after === before ? "unchanged" : "rung", after)
 })
 
 /** Notes an entity's deadline, after its build and after each of its calls. */
@@ -100,60 +102,114 @@ export const noteDeadline = (wakeUps: WakeUps, entity: WithDeadline): void => {
   else if (before !== entity.deadlineMillis) wakeUps.replace(entity.key, entity.deadlineMillis)
 }
 
+interface ServedAlarms<Handlers> {
+  readonly load: AlarmOptions["alarms"]
+  readonly shards: number
+  readonly alarmsAtOnce: number
+  readonly table: EntityTable<Handlers>
+  readonly failures: Failures
+}
+
+/** For each key whose loaded deadline has led to no alarm: the latest such deadline, and how many in a row. */
+type Vain = Map<string, { readonly atMillis: number; readonly count: number }>
+
 /** Loads deadlines and wakes entities, until the shard begins to leave or the scope closes. */
-export const serveAlarms = Effect.fnUntraced(function* (load: AlarmOptions["alarms"], shards: number) {
+export const serveAlarms = Effect.fnUntraced(function* <Handlers>({
+  alarmsAtOnce,
+  failures,
+  load,
+  shards,
+  table
+}: ServedAlarms<Handlers>) {
   const clock = yield* Clock.Clock
   const requests = yield* RequestHandler
   const { kind: name, shard } = yield* ShardLease
   const warn = yield* warnAboutKey
   const { send } = makeCallQueue(requests.ask)
+  const question = encodeValue({ type: alarmType })
+  let vain: Vain = new Map()
   let isStopped = false
 
-  const wake: Wake = (key, isLoaded, done) => {
-    const fail = (cause: unknown): void => {
-      if (!isStopped) warn("an entity's alarm failed, and will be tried again", key, Cause.fail(cause))
+  /**
+   * Handles a due deadline that the entity does not know, and returns whether to ask again. The database may have a
+   * write that an open entity has missed, such as one that failed and was committed all the same. If a new entity
+   * disagrees too, the row or the build is wrong, and closing the entity at every load would not help.
+   */
+  const rebuilds = ({ atMillis, key, source }: Waking, wasOpen: boolean): boolean => {
+    if (source === "guess" || (source === "entity" && wasOpen)) return false
+    const before = vain.get(key)
+    const mayHelp = wasOpen && (before === undefined || (before.atMillis !== atMillis && before.count < 2))
+    const entity = table.get(key)
+    if (mayHelp && entity !== undefined) table.close(entity)
+    if (mayHelp) return true
+    if (source === "load") vain.set(key, { atMillis, count: (before?.count ?? 0) + 1 })
+    warn("a deadline was due, but no alarm ran: after a new build, alarmAt() names a later time or none", key)
+    return false
+  }
+
+  const wake = (waking: Waking, done: Parameters<Wake>[1], wasOpen = table.get(waking.key)?.state === "live"): void => {
+    const { key } = waking
+    const fail = (cause: unknown, hasHung = false): void => {
+      if (isStopped) return done("failed")
+      warn("an entity's alarm failed, and will be tried again", key, Cause.fail(cause))
+      const failure = { error: describeThrown(cause), hasHung, atMillis: monotonicMillisOf(clock) }
+      failures.add(key, { activity: "alarm", method: undefined, count: waking.failures + 1, ...failure })
       done("failed")
     }
     const onReply = (reply: Reply): void => {
       limit.clear()
       if (!("value" in reply)) return fail(reply.detail)
       if (reply._tag === "Threw") return fail(decodeThrown(reply.value))
-      const rung = decodeValue(reply.value)
-      if (typeof rung === "number") done(rung)
-      else if (rung === "never") done(Infinity)
-      else if (rung === "closed") wake(key, false, done)
-      else fail("alarm() has not changed alarmAt()")
+      // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- `ringIfDue` has made it.
+      const { next, outcome } = decodeValue(reply.value) as Rung
+      if (outcome === "unchanged") return fail("alarm() has not changed alarmAt()")
+      const nowMillis = clock.currentTimeMillisUnsafe()
+      const isDue = waking.movedMillis === undefined && waking.atMillis <= nowMillis
+      const isUnknown = outcome === "notDue" && isDue && (next ?? Infinity) > nowMillis + roundingMillis
+      if (isUnknown && rebuilds(waking, wasOpen)) return wake(waking, done, false)
+      if (outcome === "rung") vain.delete(key)
+      failures.heal(key, "alarm")
+      done(next ?? Infinity)
     }
-    const question = encodeValue({ type: alarmType, payload: isLoaded })
     const withdraw = send({ name, shard, key, from: "", question, waitMillis: patientMillis }, onReply)
     const limit = makeAlarm(clock, () => {
       withdraw()
-      fail("it has not ended within 1 min")
+      fail("it has not ended within 1 min", true)
     })
     limit.setIn(timeoutMillis)
   }
-  const wakeUps = new WakeUps(clock, wake)
+  const wakeUps = new WakeUps(clock, AlarmPlaces.of(clock, name, alarmsAtOnce), wake)
 
-  const take = (row: Partial<Record<"at" | "key", unknown>> | undefined): void => {
+  const take = (row: Partial<Record<"at" | "key", unknown>> | undefined, stillVain: Vain): void => {
     const { at, key } = row ?? {}
     if (typeof key !== "string") throw new TypeError(`each key must be a string, but one is ${describeThrown(key)}`)
-    if (shardOfKey(key, shards) === shard && at !== undefined && at !== null)
-      wakeUps.noLaterThan(
-        key,
-        millisOf(at, () => `the deadline of ${showKey(key)}`),
-        true
-      )
+    if (shardOfKey(key, shards) !== shard || at === undefined || at === null) return
+    const known = vain.get(key)
+    if (known !== undefined) stillVain.set(key, known)
+    wakeUps.noLaterThan(
+      key,
+      millisOf(at, () => `the deadline of ${showKey(key)}`),
+      "load"
+    )
   }
   const loadOnce = Effect.gen(function* () {
     const until = DateTime.toDate(DateTime.add(yield* DateTime.now, { milliseconds: horizonMillis }))
     let count = 0
+    // Their deadlines may have come within the horizon, and need not be stored.
+    for (const { deadlineMillis, key, state } of table.all()) {
+      if (state === "live" && deadlineMillis !== undefined) wakeUps.noLaterThan(key, deadlineMillis)
+      if (++count % rowsPerTurn === 0) yield* Effect.yieldNow
+    }
+    wakeUps.setLoading(true)
+    const stillVain: Vain = new Map()
     let mistake: unknown
     for (const row of yield* Effect.timeout(Effect.scoped(load(until)), timeoutMillis)) {
       // One wrong row must not keep the others from ringing.
-      const taken = Result.try(() => take(row))
+      const taken = Result.try(() => take(row, stillVain))
       if (Result.isFailure(taken)) mistake ??= taken.failure
       if (++count % rowsPerTurn === 0) yield* Effect.yieldNow
     }
+    vain = stillVain
     if (mistake !== undefined)
       yield* Effect.logError(
         "a loaded deadline is invalid, so its alarm will not ring",
@@ -162,18 +218,25 @@ export const serveAlarms = Effect.fnUntraced(function* (load: AlarmOptions["alar
       )
   })
   const keepLoading = Effect.gen(function* () {
-    for (let failures = 0; ;) {
-      failures = yield* Effect.matchCauseEffect(Effect.onError(loadOnce, reportDefects), {
+    for (let failed = 0; ;) {
+      const loadedMillis = clock.currentTimeMillisUnsafe()
+      failed = yield* Effect.matchCauseEffect(Effect.onError(loadOnce, reportDefects), {
         onSuccess: () => Effect.succeed(0),
         onFailure: (cause) =>
           Effect.as(
             Effect.logWarning("a shard could not load its alarms, and will try again", { name, shard }, cause),
-            failures + 1
+            failed + 1
           )
       })
+      wakeUps.setLoading(false)
       // A little off, so that shards do not ask in step.
       const share = yield* Random.nextBetween(0.9, 1)
-      yield* Effect.sleep(share * (failures === 0 ? horizonMillis / 2 : pauseMillis(failures)))
+      if (failed > 0) yield* Effect.sleep(share * pauseMillis(failed))
+      else
+        for (let left = horizonMillis / 2; left > 0; left -= clockCheckMillis) {
+          if (clock.currentTimeMillisUnsafe() > loadedMillis + horizonMillis / 2) break
+          yield* Effect.sleep(share * clockCheckMillis)
+        }
     }
   })
   const stop = Effect.sync(() => {

@@ -11,12 +11,14 @@ import {
   DeclaredError,
   type ForkHandler,
   forkHandlersWith,
+  type Handler,
   type HandlerRun,
   thrownBy,
   withoutSpan
 } from "../../calls/handlers.ts"
 import { HeldKey } from "../../calls/HeldKey.ts"
-import { KeyQueues } from "../../calls/oneAtATime.ts"
+import { crowdedOut, isCrowding, KeyQueues } from "../../calls/oneAtATime.ts"
+import { Slab } from "../../calls/Slab.ts"
 import { describeThrown } from "../../calls/values.ts"
 import { RequestHandler } from "../../host/requestHandler.ts"
 import { ShardLease } from "../../model/ShardLease.ts"
@@ -26,10 +28,13 @@ import { isDefect } from "../errorCodec.ts"
 import { encodeItems, encodeOutcome, standardSchema } from "../kindHandlers.ts"
 import { asAnnotated } from "../messageCodec.ts"
 import { type Entity, EntityTable, type Start } from "./EntityTable.ts"
+import { Failures } from "./Failures.ts"
 import type { Method, MethodRequest } from "./methodCodecs.ts"
 import { methodMetrics } from "./methodMetrics.ts"
 import type { AlarmOptions, EntityOptions } from "./Methods.ts"
+import { countCall } from "./recentCalls.ts"
 import { alarmMethod, alarmType, noteDeadline, ringIfDue, serveAlarms } from "./serveAlarms.ts"
+import { type RunningCall, showEntities } from "./showEntities.ts"
 import type { WakeUps } from "./WakeUps.ts"
 import { warnAboutKey } from "./warnAboutKey.ts"
 
@@ -37,7 +42,9 @@ type Handlers = Readonly<Record<string, unknown>>
 
 const Options = Schema.Struct({
   idle: duration("1 minute"),
-  limit: withDefault(Schema.Int.check(Schema.isGreaterThan(0)), 250_000)
+  limit: withDefault(Schema.Int.check(Schema.isGreaterThan(0)), 250_000),
+  alarmsAtOnce: withDefault(Schema.Int.check(Schema.isGreaterThan(0)), 1000),
+  concurrent: withDefault(Schema.Array(Schema.String), [])
 }).check(Schema.makeFilter((options) => timeProblem(options, { endless: true })))
 
 /** The shards that have entities now. A second table would give a key a second entity. */
@@ -46,7 +53,7 @@ const served = new WeakSet<object>()
 type Handle<Handled> = (...args: ReadonlyArray<unknown>) => Handled
 type Build = (key: string) => Effect.Effect<Handlers, unknown, Scope.Scope>
 
-type AllOptions = EntityOptions & Partial<AlarmOptions>
+type AllOptions = EntityOptions<string> & Partial<AlarmOptions>
 
 /** `of` and `entities` of a kind. */
 export const kindEntities = (methods: ReadonlyArray<Method>, shards: number) => ({
@@ -62,27 +69,27 @@ interface Serving {
   readonly requests: RequestHandler["Service"]
   readonly metricsOf: ReturnType<typeof methodMetrics>
   readonly wakeUps: WakeUps | undefined
+  readonly running: Slab<RunningCall>
+  readonly failures: Failures
   /** Closes an entity whose memory may be out of date. */
   readonly discard: (entity: Entity<Handlers>) => void
 }
-
-/** A write that has failed may have stored a deadline, so the next entity is built after this long without a call. */
-const rebuildMillis = 1000
 
 const serveEntities = Effect.fnUntraced(function* (
   { methods, shards }: { readonly methods: ReadonlyArray<Method>; readonly shards: number },
   build: Build,
   options: AllOptions
 ) {
-  const { idle, limit } = yield* checkOptions("entities", Options, options, ["alarms"])
+  const { alarmsAtOnce, concurrent, idle, limit } = yield* checkOptions("entities", Options, options, ["alarms"])
+  const skipsQueue = yield* concurrentMethods(methods, concurrent)
   const checkMembers = yield* checkAlarms(methods, options)
   const requests = yield* RequestHandler
   if (served.has(requests)) return yield* Effect.die(new Error("entities was called twice in the run of one shard"))
   const services = withoutSpan(yield* Effect.context())
   const fork = forkHandlersWith(services)
   const clock = yield* Clock.Clock
-  const alarms = options.alarms && (yield* serveAlarms(options.alarms, shards))
-  const wakeUps = alarms?.wakeUps
+  const failures = new Failures()
+  const running = new Slab<RunningCall>()
   const metricsOf = methodMetrics((yield* ShardLease).kind, services)
   const methodOf = (asked: ShardQuestion<unknown>) => metricsOf(requestOf(asked).method)
   const queues = new KeyQueues({ open: requests.open, methodOf, whyStuck: (key) => table.whyNotLive(key) })
@@ -94,26 +101,68 @@ const serveEntities = Effect.fnUntraced(function* (
     idleMillis: Duration.toMillis(idle),
     limit,
     warn: yield* warnAboutKey,
-    onBuilt: (entity) => wakeUps && noteDeadline(wakeUps, entity),
-    refuseQueued: (key, reply) => queues.refuse(key, reply)
+    onBuilt: (entity) => {
+      failures.heal(entity.key, "build")
+      if (wakeUps !== undefined) noteDeadline(wakeUps, entity)
+    },
+    onBuildFailed: (key, reply, thrown) => {
+      const failure = { error: describeThrown(thrown), hasHung: false, atMillis: monotonicMillisOf(clock) }
+      failures.add(key, { activity: "build", method: undefined, count: 1, ...failure })
+      queues.refuse(key, reply)
+    }
   })
+  const alarms = options.alarms && (yield* serveAlarms({ load: options.alarms, shards, alarmsAtOnce, table, failures }))
+  const wakeUps = alarms?.wakeUps
+  // Before the finalizer below, so that an entity that cannot close stays in view.
+  yield* showEntities({ table, queues, running, failures, wakeUps })
   yield* Effect.acquireRelease(
     Effect.sync(() => served.add(requests)),
     () => Effect.map(table.closeAll, () => served.delete(requests))
   )
   const discard = (entity: Entity<Handlers>): void => {
     table.close(entity)
-    wakeUps?.noLaterThan(entity.key, clock.currentTimeMillisUnsafe() + rebuildMillis)
+    wakeUps?.rebuild(entity.key)
   }
-  const serving = { table, services, fork, requests, metricsOf, wakeUps, discard }
+  const serving = { table, services, fork, requests, metricsOf, wakeUps, running, failures, discard }
   const calls = table.handler(startCall(serving), (asked, change) => methodOf(asked).countWaiting(change))
   const named = (ofStreams: boolean) =>
     new Map(methods.filter(({ isStream }) => isStream === ofStreams).map((method) => [method.name, method]))
   const callable = alarms === undefined ? named(false) : named(false).set(alarmType, alarmMethod)
-  yield* requests.offer({ kind: "call", handler: queues.oneAtATime(calls), schema: requestSchema(callable, "method") })
+  const queued = queues.oneAtATime(calls)
+  const unqueued = withoutQueue(serving, calls)
+  const handler: Handler =
+    skipsQueue.size === 0
+      ? queued
+      : (asked, run) => (skipsQueue.has(requestOf(asked).method) ? unqueued : queued)(asked, run)
+  yield* requests.offer({ kind: "call", handler, schema: requestSchema(callable, "method") })
   const streams = table.handler(startStream(serving))
   yield* requests.offer({ kind: "stream", handler: streams, schema: requestSchema(named(true), "stream") })
   if (alarms !== undefined) yield* alarms.start
+})
+
+const concurrentMethods = (methods: ReadonlyArray<Method>, names: ReadonlyArray<string>) => {
+  const unknown = names.find((name) => !methods.some((method) => method.name === name))
+  if (unknown === undefined) return Effect.succeed(new Set(methods.filter(({ name }) => names.includes(name))))
+  const detail = `concurrent names ${unknown}, but the methods are ${methods.map(({ name }) => name).join(", ")}`
+  return Effect.die(new OptionInvalid({ of: "entities", option: "concurrent", detail }))
+}
+
+/** One key's concurrent calls must not use up the shard's limit either. */
+const withoutQueue =
+  ({ requests, table }: Serving, calls: Handler): Handler =>
+  (asked, run) => {
+    const entity = table.get(asked.key)
+    if (!isCrowding(requests.open, (entity?.users ?? 0) + (entity?.waiting?.size ?? 0))) return calls(asked, run)
+    run.end(crowdedOut)
+    return () => undefined
+  }
+
+/** A closing entity waits for its streams and concurrent calls, so they cannot call its key then. */
+const heldWhileClosing = (entity: Entity<Handlers>): HeldKey => ({
+  ...entity.held,
+  get isHeld() {
+    return entity.state === "closing" && entity.users > 0
+  }
 })
 
 const alarmMembers = ["alarm", "alarmAt"]
@@ -155,21 +204,41 @@ const handlerOf = <Handled>({ handlers = {} }: Entity<Handlers>, { name }: Metho
 
 const overdue: NoAnswer = { _tag: "Unknown", code: "ownerLost", detail: "its entity was closed during the call" }
 
+const outlasted = "it outlasted its caller by handOver"
+
+/** `serveAlarms` notes the failures of alarms. */
+const noteFailure = (failures: Failures, { key, method }: RunningCall, clock: Clock.Clock, thrown: unknown): void => {
+  if (method === alarmMethod) return
+  const failure = { error: describeThrown(thrown), hasHung: thrown === outlasted, atMillis: monotonicMillisOf(clock) }
+  failures.add(key, { activity: "call", method: method.name, count: 1, ...failure })
+}
+
 /**
  * A handler goes on when its caller gives up. Suppose that it were interrupted while the database works on its write.
  * The key's next handler could read before that write commits, and the fencing token would not help, because both have
  * the same. So it is interrupted only after `handOver`, and then the entity closes too: its memory may be out of date.
  */
 const startCall =
-  ({ discard, fork, metricsOf, table, wakeUps }: Serving): Start<Handlers> =>
+  ({ discard, failures, fork, metricsOf, running, table, wakeUps }: Serving): Start<Handlers> =>
   (entity, asked, run) => {
     const { method, payload } = requestOf(asked)
+    const { key } = entity
     const startMillis = monotonicMillisOf(run.clock)
     let limit: Alarm | undefined
     let hasEnded = false
     let isInterrupted = false
+    const expire = (): void => {
+      if (hasEnded) return
+      limit?.clear()
+      limit = makeAlarm(run.clock, stop)
+      limit.set(startMillis + run.handOverMillis)
+    }
+    const call: RunningCall = { key, method, startMillis, expire }
+    const slot = running.add(call)
+    countCall(entity, startMillis)
     const end = (): void => {
       hasEnded = true
+      running.delete(slot, call)
       limit?.clear()
       metricsOf(method).observe(monotonicMillisOf(run.clock) - startMillis)
       if (wakeUps !== undefined && entity.state === "live") noteDeadline(wakeUps, entity)
@@ -178,21 +247,25 @@ const startCall =
     const handle = () =>
       Effect.scoped(
         method === alarmMethod
-          ? ringIfDue(table, entity, payload)
+          ? ringIfDue(entity)
           : handlerOf<Effect.Effect<unknown, unknown, Scope.Scope>>(entity, method)(payload)
       )
     table.use(entity)
-    const fiber = fork(encodeOutcome(handle, method), run, method.isTraced.server && method.name)
+    const own = run.held === undefined ? { ...run, held: heldWhileClosing(entity) } : run
+    const fiber = fork(encodeOutcome(handle, method), own, method.isTraced.server && method.name)
     fiber.addObserver((exit) => {
       if (Exit.isSuccess(exit)) {
+        if (method !== alarmMethod) failures.heal(key, "call", method.name)
         end()
         return run.answer(exit.value)
       }
       const thrown = thrownBy(exit.cause)
       if (isDefect(thrown)) discard(entity)
+      if (thrown instanceof DeclaredError) failures.heal(key, "call", method.name)
+      else if (!isInterrupted) noteFailure(failures, call, run.clock, asAnnotated(thrown).value)
       // Nobody else hears of it if the caller has given up.
       if (limit !== undefined && !(thrown instanceof DeclaredError))
-        run.count(Cause.fail(isInterrupted ? "it outlasted its caller by handOver" : asAnnotated(thrown).value))
+        run.count(Cause.fail(isInterrupted ? outlasted : asAnnotated(thrown).value))
       end()
       return isInterrupted ? run.end(overdue) : run.fail(thrown)
     })
@@ -204,7 +277,12 @@ const startCall =
     const abort: Abort = (why) => {
       if (hasEnded) return
       if (why === "cut") return stop()
-      if (limit === undefined) (limit = makeAlarm(run.clock, stop)).setIn(run.handOverMillis)
+      if (limit !== undefined) return
+      limit = makeAlarm(run.clock, () => {
+        noteFailure(failures, call, run.clock, outlasted)
+        stop()
+      })
+      limit.setIn(run.handOverMillis)
     }
     // The work cannot start again until its entities have closed.
     run.onLeaving((reason) => reason === "workFailed" && abort())
@@ -252,16 +330,9 @@ const startStream =
     }
     table.use(entity)
     streams.add(stop)
-    // A closing entity waits for the stream's finalizers, so they cannot call its key.
-    const held = {
-      ...entity.held,
-      get isHeld() {
-        return entity.state === "closing" && entity.users > 0
-      }
-    }
     const close = effectStreamHandler(
       generate,
-      Context.add(services, HeldKey, held),
+      Context.add(services, HeldKey, heldWhileClosing(entity)),
       true,
       method.isTraced.server && method.name
     )(asked, own)
