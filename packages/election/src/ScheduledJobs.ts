@@ -13,7 +13,7 @@ import {
 } from "./jobs/jobOptions.ts"
 import type { Job, RunResult } from "./jobs/jobRunner.ts"
 import type { JobStatus } from "./jobs/jobStatus.ts"
-import { makeJobs } from "./jobs/makeJobs.ts"
+import { jobsWitness, makeJobs } from "./jobs/makeJobs.ts"
 import { makeSharedPolls } from "./jobs/sharedPolls.ts"
 import { openStore } from "./lead/openStore.ts"
 import { LeaderLease } from "./leadership/LeaderLease.ts"
@@ -97,8 +97,9 @@ type Jobs = Effect.Success<ReturnType<typeof makeJobs>>
 const make = Effect.fnUntraced(function* (settings: Parameters<typeof makeJobs>[0]) {
   const store = yield* LeaseStore
   const nextPoll = makeSharedPolls()
+  const witness = yield* jobsWitness(settings)
   const open = Effect.acquireRelease(
-    Effect.provideService(makeJobs({ ...settings, nextPoll }), LeaseStore, store),
+    Effect.provideService(makeJobs({ ...settings, nextPoll, witness }), LeaseStore, store),
     ({ stop }) => stop
   )
   const jobs = yield* open

@@ -12,7 +12,7 @@ import { checkJobsOptions, type OpenJobsOptions, type RunOnceOptions } from "./j
 import type { RunResult } from "./jobs/jobRunner.ts"
 import { scheduler } from "./jobs/jobScheduler.ts"
 import type { JobStatus } from "./jobs/jobStatus.ts"
-import { makeJobs } from "./jobs/makeJobs.ts"
+import { jobsWitness, makeJobs } from "./jobs/makeJobs.ts"
 import { checkSignal } from "./lead/checkSignal.ts"
 import { openStore } from "./lead/openStore.ts"
 import type { Leading } from "./lead/promiseWork.ts"
@@ -100,7 +100,8 @@ const open = Effect.fnUntraced(function* (options: OpenJobsOptions) {
   return yield* Effect.gen(function* () {
     const settings = yield* checkJobsOptions("openJobs", options, ["signal", "logger"])
     const store = yield* Layer.build(yield* openStore(settings.store, settings.lease))
-    const jobs = yield* Effect.provide(makeJobs(settings), store)
+    const witness = yield* Effect.provide(jobsWitness(settings), store)
+    const jobs = yield* Effect.provide(makeJobs({ ...settings, witness }), store)
     return { base, jobs, settings }
   }).pipe(Effect.provide(base))
 })

@@ -80,6 +80,8 @@ export class Health extends Context.Service<
     onDrain(actions: DrainActions): Effect.Effect<void>
     /** Waits for the rest of `readinessDelay`, and then for each `finish` of `onDrain`. */
     readonly finishDrain: Effect.Effect<void>
+    /** Lets drains end without `readinessDelay` from now on, because no load balancer is watching. */
+    readonly skipReadinessDelay: Effect.Effect<void>
     /** Asks the daemon to drain and end with exit code 0, as on SIGTERM. `reason` goes into its log. */
     requestStop(reason: string): Effect.Effect<void>
     /**
@@ -186,11 +188,12 @@ const makeHealth = Effect.fnUntraced(function* (readinessDelay: Duration.Duratio
 
 /** Whether this node withdraws, as it was asked here or as operators decided. */
 const makeDrain = (
-  readinessDelay: Duration.Duration
+  configuredDelay: Duration.Duration
 ): Pick<
   Required<Health["Service"]>,
-  "cancelDrain" | "drain" | "drainState" | "finishDrain" | "followDecision" | "onDrain"
+  "cancelDrain" | "drain" | "drainState" | "finishDrain" | "followDecision" | "onDrain" | "skipReadinessDelay"
 > => {
+  let readinessDelay = configuredDelay
   const drainActions: Array<DrainActions> = []
   const wanted = { here: false, byDecision: false }
   let drainedSince: number | undefined
@@ -213,6 +216,7 @@ const makeDrain = (
       return { _tag: Duration.isLessThan(elapsed, readinessDelay) ? "Draining" : "Drained", elapsed }
     }),
     drain: want({ here: true }),
+    skipReadinessDelay: Effect.sync(() => void (readinessDelay = Duration.zero)),
     cancelDrain: Effect.asVoid(want({ here: false })),
     followDecision: (drained) => Effect.asVoid(want({ byDecision: drained })),
     onDrain: (actions) =>

@@ -9,6 +9,8 @@ export interface OfferedProof {
   readonly name: string
   /** Call it whenever a lease is granted or renewed, before the run relies on that. */
   readonly renew: () => void
+  /** Says for how long the run has held its lease, or with undefined that it holds none. It sets `Death.wasSettled`. */
+  readonly hold: (heldMillis: number | undefined) => void
 }
 
 /** What a process can prove about the others on its machine, and lets them prove. No method fails. */

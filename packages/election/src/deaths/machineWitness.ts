@@ -3,7 +3,7 @@ import { isMainThread } from "node:worker_threads"
 
 import { Clock, Effect, Queue, Stream } from "effect"
 
-import { type Death, deathOf, topicPrefix, validMillisOf } from "./core/proofName.ts"
+import { type Death, deathOf, probationMillis, topicPrefix, validMillisOf } from "./core/proofName.ts"
 import {
   type Contact,
   contact,
@@ -54,8 +54,33 @@ export const witnessIn = (directory: string): Witness => {
       sweptAtMillis = nowMillis()
       void sweep(directory)
     }
-    return { name: socket.name, renew: () => socket.touch(nowMillis()) }
+    return {
+      name: socket.name,
+      renew: () => socket.touch(nowMillis()),
+      hold: (heldMillis = 0) => socket.settle(heldMillis >= probationMillis)
+    }
   }, onRealTime)
+
+  /** All who watch one run share a connection, as the ticks of many jobs do. */
+  const watches = new Map<string, { readonly waiting: Set<(death: Death | undefined) => void>; stop: () => void }>()
+  const watch = (proof: string, onEnd: (death: Death | undefined) => void): (() => void) => {
+    const running = watches.get(proof)
+    const shared = running ?? { waiting: new Set(), stop: () => {} }
+    shared.waiting.add(onEnd)
+    if (running === undefined) {
+      watches.set(proof, shared)
+      shared.stop = follow(directory, proof, (death) => {
+        watches.delete(proof)
+        for (const tell of shared.waiting) tell(death)
+      })
+    }
+    return () => {
+      shared.waiting.delete(onEnd)
+      if (shared.waiting.size > 0 || watches.get(proof) !== shared) return
+      watches.delete(proof)
+      shared.stop()
+    }
+  }
 
   const deaths = (topic: string) =>
     Stream.callback<Death>((queue) =>
@@ -74,7 +99,7 @@ export const witnessIn = (directory: string): Witness => {
     watch: (proof) =>
       onRealTime(
         Effect.callback<Death | undefined>((resume) =>
-          Effect.sync(follow(directory, proof, (death) => resume(Effect.succeed(death))))
+          Effect.sync(watch(proof, (death) => resume(Effect.succeed(death))))
         )
       ),
     deaths,
@@ -85,7 +110,7 @@ export const witnessIn = (directory: string): Witness => {
 const deathIn = (proof: string, ended: Contact, { wasSeenAlive }: { readonly wasSeenAlive: boolean }) =>
   ended._tag === "Dead"
     ? deathOf(proof, {
-        renewedAtMillis: ended.renewedAtMillis,
+        ...ended.marks,
         nowMillis: nowMillis(),
         startedAtMillis: nowMillis() - process.uptime() * 1000,
         wasSeenAlive

@@ -10,16 +10,21 @@
  * - A socket that a living process is closing: it removes the file first, and the file must outlast the refusal.
  * - A file of another user: the directory must be ours, and closed to others.
  *
- * A file's modification time is the run's last renewal. The calls are synchronous, because tmpfs never waits for a
- * disk.
+ * A file's modification time is the run's last renewal, and its sticky bit says that the run's lease is settled. The
+ * calls are synchronous, because tmpfs never waits for a disk.
  */
 import { randomBytes } from "node:crypto"
 import * as fs from "node:fs"
 import { connect, createServer, type Socket } from "node:net"
 
-import { proofName, type ProofTerms, validMillisOf } from "./core/proofName.ts"
+import { proofName, type ProofTerms, type Remains, validMillisOf } from "./core/proofName.ts"
 
 const tmpfsMagic = 0x01_02_19_94
+
+const stickyBit = 0o1000
+
+/** What a run has recorded in its file. */
+type Marks = Pick<Remains, "renewedAtMillis" | "wasSettled">
 
 /** The ending of a socket that does not listen yet. */
 export const unreadySuffix = ".new"
@@ -42,12 +47,14 @@ const isPrivate = (directory: string): boolean =>
 
 const placeOf = ({ dev, ino }: fs.BigIntStats): string => `-${dev.toString(36)}-${ino.toString(36)}`
 
-/** The time of the last renewal; undefined unless the file is the very socket that its name describes. */
-export const renewalOf = (directory: string, proof: string): number | undefined => {
+/** Undefined unless the file is the very socket that its name describes. */
+const marksOf = (directory: string, proof: string): Marks | undefined => {
   if (validMillisOf(proof) === undefined) return undefined
   const stats = attempt(() => fs.lstatSync(`${directory}/${proof}`, { bigint: true, throwIfNoEntry: false }))
   const isGenuine = stats?.isSocket() === true && proof.endsWith(placeOf(stats)) && isPrivate(directory)
-  return isGenuine ? Number(stats.mtimeMs) : undefined
+  return isGenuine
+    ? { renewedAtMillis: Number(stats.mtimeMs), wasSettled: (Number(stats.mode) & stickyBit) !== 0 }
+    : undefined
 }
 
 export const listFiles = (directory: string): ReadonlyArray<string> =>
@@ -64,6 +71,7 @@ export const removeFile = (directory: string, name: string): boolean =>
 export interface OwnSocket {
   readonly name: string
   readonly touch: (nowMillis: number) => void
+  readonly settle: (isSettled: boolean) => void
   readonly close: () => void
 }
 
@@ -87,8 +95,14 @@ export const openSocket = (directory: string, terms: ProofTerms): OwnSocket | un
     return ready
   })
   if (name === undefined) return void server.close()
+  let wasSettled = false
   return {
     name,
+    settle: (isSettled) => {
+      if (isSettled !== wasSettled)
+        attempt(() => fs.chmodSync(`${directory}/${name}`, 0o600 | (isSettled ? stickyBit : 0)))
+      wasSettled = isSettled
+    },
     touch: (nowMillis) => attempt(() => fs.lutimesSync(`${directory}/${name}`, nowMillis / 1000, nowMillis / 1000)),
     close: () => {
       // A file that we could not remove may still exist somewhere, so its socket stays open until the process ends.
@@ -101,7 +115,7 @@ export const openSocket = (directory: string, terms: ProofTerms): OwnSocket | un
 
 /** What became of a connection. `Closed` proves nothing: a process without free descriptors hangs up too. */
 export type Contact =
-  | { readonly _tag: "Dead"; readonly renewedAtMillis: number }
+  | { readonly _tag: "Dead"; readonly marks: Marks }
   | { readonly _tag: "Missing" }
   | { readonly _tag: "Closed" }
 
@@ -112,7 +126,7 @@ export const contact = (
   on: { readonly connect: () => void; readonly end: (contact: Contact) => void }
 ): { readonly hangUp: () => void } => {
   const socket =
-    renewalOf(directory, proof) === undefined ? undefined : attempt(() => connect({ path: `${directory}/${proof}` }))
+    marksOf(directory, proof) === undefined ? undefined : attempt(() => connect({ path: `${directory}/${proof}` }))
   if (socket === undefined) {
     on.end({ _tag: "Missing" })
     return { hangUp: ignore }
@@ -126,9 +140,9 @@ export const contact = (
     isRefused = code === "ECONNREFUSED" && syscall === "connect"
   })
   socket.on("close", () => {
-    const renewedAtMillis = renewalOf(directory, proof)
-    if (renewedAtMillis === undefined) return on.end({ _tag: "Missing" })
-    on.end(isRefused ? { _tag: "Dead", renewedAtMillis } : { _tag: "Closed" })
+    const marks = marksOf(directory, proof)
+    if (marks === undefined) return on.end({ _tag: "Missing" })
+    on.end(isRefused ? { _tag: "Dead", marks } : { _tag: "Closed" })
   })
   return { hangUp: () => void socket.destroy() }
 }

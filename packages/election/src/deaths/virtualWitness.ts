@@ -1,7 +1,7 @@
 /** `DeathProofs` on a machine in memory, for simulations and test clusters. */
 import { Effect, Queue, Stream } from "effect"
 
-import { type Death, deathOf, proofName, topicPrefix } from "./core/proofName.ts"
+import { type Death, deathOf, probationMillis, proofName, topicPrefix } from "./core/proofName.ts"
 import type { VirtualMachine } from "./core/VirtualMachine.ts"
 import type { Witness } from "./Witness.ts"
 
@@ -43,9 +43,13 @@ export const virtualWitness = (process: VirtualProcess): Witness => {
       Effect.acquireRelease(
         Effect.sync(() => {
           const name = proofName(terms, `${process.name}-${++offers}`)
-          const socket = { listener: process, renewedAtMillis: nowMillis() }
+          const socket = { listener: process, renewedAtMillis: nowMillis(), wasSettled: false }
           machine.sockets.set(name, socket)
-          return { name, renew: () => void (socket.renewedAtMillis = nowMillis()) }
+          return {
+            name,
+            renew: () => void (socket.renewedAtMillis = nowMillis()),
+            hold: (heldMillis = 0) => void (socket.wasSettled = heldMillis >= probationMillis)
+          }
         }),
         ({ name }) => Effect.sync(() => isAlive(name) && machine.remove(name))
       ),

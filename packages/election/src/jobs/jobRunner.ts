@@ -1,6 +1,8 @@
 /** The jobs of one process: gives each tick an election of its own, and ends them in order when the process stops. */
 import { Cause, Deferred, Duration, Effect, Exit, Fiber, Layer, Predicate, References } from "effect"
 
+import { DeathProofs } from "../deaths/DeathProofs.ts"
+import type { Witness } from "../deaths/Witness.ts"
 import type { Leading } from "../lead/promiseWork.ts"
 import { LeaderLease } from "../leadership/LeaderLease.ts"
 import { untilKnown } from "../leadership/untilKnown.ts"
@@ -25,6 +27,8 @@ export interface RunnerSettings {
   readonly handOver: Duration.Duration
   /** Lets several runners poll the store together. */
   readonly nextPoll?: NextPoll
+  /** From `jobsWitness`. Without it, each tick offers a proof of its own. */
+  readonly witness?: Witness
 }
 
 /** A job. Only its `signal` can end it, because it may stand for a promise. */
@@ -164,6 +168,7 @@ const takePart = Effect.fnUntraced(function* (runner: Runner, call: Call) {
     poll: 0.8 * pollMillis
   }).pipe(
     Layer.provide(Layer.succeed(LeaseStore, polled)),
+    Layer.provide(Layer.succeed(DeathProofs, runner.witness ?? (yield* DeathProofs))),
     // Each run is logged, which says more than "this node leads".
     Layer.provide(Layer.succeed(References.MinimumLogLevel, "Warn"))
   )

@@ -1,10 +1,16 @@
 /** The jobs of one application in one process, for `ScheduledJobs` and for `openJobs`. */
 import { Duration, Effect } from "effect"
 
+import { shareProof } from "../deaths/sharedProof.ts"
 import { LeaseStore } from "../stores/LeaseStore.ts"
+import { leaseProofTerms } from "../strategies/lease/holderDeaths.ts"
 import { checkJobOptions, leaseNameOf, type RunOnceOptions } from "./jobOptions.ts"
 import { type Job, makeJobRunner, type RunnerSettings } from "./jobRunner.ts"
 import { readJobStatus } from "./jobStatus.ts"
+
+/** One proof of death for all jobs of a process. Close its scope after they have stopped. */
+export const jobsWitness = ({ lease }: Pick<RunnerSettings, "lease">) =>
+  LeaseStore.use((store) => shareProof(leaseProofTerms(store, Duration.toMillis(lease))))
 
 /** `atMillis` is the time of day at which the tick was due, if that is not now. */
 export const makeJobs = Effect.fnUntraced(function* (settings: RunnerSettings & { readonly name: string }) {

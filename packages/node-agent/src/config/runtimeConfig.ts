@@ -88,7 +88,7 @@ export const electionKeys = {
   lease: withDefault(
     durationBetween("500ms", "10m"),
     "4s",
-    "`voters`, `store`: duration of the leader's lease, and so the time without a leader after a crash. Use the same value on every node."
+    "`voters`, `store`: duration of the leader's lease, and so the time without a leader after its machine has failed. Use the same value on every node."
   ),
   cooldown: withDefault(
     durationBetween("0s", "1d"),
@@ -104,7 +104,7 @@ const Drain = section({
   readinessDelay: withDefault(
     durationBetween("0s", "5m"),
     "5s",
-    "How long readiness answers 503 while everything still works, so that load balancers notice."
+    "How long readiness answers 503 while everything still works, so that load balancers notice. Unless you set it, a lone agent that listens only on loopback stops without this delay."
   ),
   deadline: withDefault(durationBetween("0s", "10m"), "25s", "Maximum duration of a stop, including `readinessDelay`.")
 }).check(

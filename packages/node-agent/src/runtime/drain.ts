@@ -1,6 +1,7 @@
 /** How a node withdraws: first it is no longer ready, while everything still works; then it may stop. */
 import type { Election } from "@coterie/election"
 import type { Membership } from "@coterie/membership"
+import { isLoopback } from "@coterie/membership/internal/hostPort"
 import { Duration, Effect, Latch, Schedule } from "effect"
 
 import { hasVote } from "../config/voters.ts"
@@ -72,6 +73,14 @@ export const withholdLeadership = Effect.fnUntraced(function* (election: Electio
     if (isServing && !isAside) yield* began.await
   })
   yield* Effect.repeat(Effect.andThen(poll, sleepWhileServing), Schedule.spaced(interval))
+})
+
+/** Whether this agent is the whole cluster, and no other machine can reach it. No load balancer needs time then. */
+export const isLoneOnLoopback = Effect.fnUntraced(function* ({ agents, membership }: Neighbours) {
+  const config = agents.config()
+  const listeners = [config.api.ops, config.api.probes ?? config.api.ops, config.peer.listen]
+  const known = [...config.membership.peers, ...(yield* membership.members)]
+  return listeners.every(({ host }) => isLoopback(host)) && known.every(({ id }) => id === config.node.id)
 })
 
 /**

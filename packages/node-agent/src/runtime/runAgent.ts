@@ -1,4 +1,5 @@
 /** `coterie agent`: runs until it is asked to stop, then drains and ends with exit code 0. */
+import { Membership } from "@coterie/membership"
 import { Context, Duration, Effect, Exit, Layer, Queue, Result, Scope } from "effect"
 
 import { ApiServer } from "../api/ApiServer.ts"
@@ -7,13 +8,14 @@ import { StopSignal } from "../cli/StopSignal.ts"
 import { insecureNotices } from "../config/checks/insecureNotices.ts"
 import type { ConfigSources } from "../config/loadConfig.ts"
 import type { RuntimeConfig } from "../config/runtimeConfig.ts"
+import { pathKey } from "../config/sources/SourceTree.ts"
 import { hasVote } from "../config/voters.ts"
 import type { Feature } from "../Feature.ts"
 import { Health } from "../Health.ts"
 import { PeerNetwork } from "../peers/PeerNetwork.ts"
 import { ProgramVersion } from "../version.ts"
 import { awaitBreakdown } from "./awaitBreakdown.ts"
-import { drain } from "./drain.ts"
+import { drain, isLoneOnLoopback } from "./drain.ts"
 import { AgentElection } from "./election/AgentElection.ts"
 import type { EventLog } from "./events/EventLog.ts"
 import { jsonLogs } from "./logging/jsonLogs.ts"
@@ -33,11 +35,12 @@ export const runAgent = Effect.fnUntraced(function* (
   version: string
 ) {
   const nextHangUp = yield* listenForHangUps
-  const { config, reloader } = yield* makeReloader(features, sources).pipe(
+  const { config, origins, reloader } = yield* makeReloader(features, sources).pipe(
     Effect.catch(({ problems }) => configFailure(problems))
   )
   const reloadOnHangUps = Effect.forever(Effect.andThen(nextHangUp, Effect.ignore(reloadAndReport(reloader))))
-  yield* run(features, config, reloadOnHangUps).pipe(
+  const isDelayChosen = origins.has(pathKey(["drain", "readinessDelay"]))
+  yield* run(features, config, { isDelayChosen, reloadOnHangUps }).pipe(
     Effect.provide(jsonLogs(config)),
     Effect.provideService(Reloader, reloader),
     Effect.provideService(ProgramVersion, version),
@@ -49,7 +52,10 @@ export const runAgent = Effect.fnUntraced(function* (
 const run = Effect.fnUntraced(function* (
   features: ReadonlyArray<Feature>,
   config: RuntimeConfig,
-  reloadOnHangUps: Effect.Effect<never, never, EventLog>
+  {
+    isDelayChosen,
+    reloadOnHangUps
+  }: { readonly isDelayChosen: boolean; readonly reloadOnHangUps: Effect.Effect<never, never, EventLog> }
 ) {
   const stop = yield* StopSignal
   const stopAsked = yield* stop.claim
@@ -79,6 +85,8 @@ const run = Effect.fnUntraced(function* (
     return yield* new CliFailure({ code: exitCode.internal, detail })
   }
   yield* Effect.logInfo("stopping", { event: "agent.stopping", ...end.success })
+  const neighbours = { agents: Context.get(agent, PeerNetwork).agents, membership: Context.get(agent, Membership) }
+  if (!isDelayChosen && (yield* isLoneOnLoopback(neighbours))) yield* health.skipReadinessDelay
   yield* drain.pipe(Effect.provide(agent))
   yield* close
   yield* Effect.logInfo("stopped", { event: "agent.stopped" })

@@ -5,6 +5,7 @@ export interface VirtualSocket {
   /** The process that listens, until it dies. */
   listener: object | undefined
   renewedAtMillis: number
+  wasSettled: boolean
 }
 
 /** The socket files of one machine. Any object can stand for a process. */

@@ -11,6 +11,8 @@ export interface Death {
   readonly leftMillis: number
   /** Whether this process has started since the death. If not, a crash could spread to it. */
   readonly isBeforeStart: boolean
+  /** Whether the run held its lease when it died, and had held it for `probationMillis`. */
+  readonly wasSettled: boolean
 }
 
 /** What a run says about its proof. */
@@ -27,6 +29,7 @@ export interface ProofTerms {
 /** What a witness has found out about a dead run. Times are the machine's time of day. */
 export interface Remains {
   readonly renewedAtMillis: number
+  readonly wasSettled: boolean
   readonly nowMillis: number
   /** When the witness's process started. */
   readonly startedAtMillis: number
@@ -57,12 +60,12 @@ export const validMillisOf = (proof: string): number | undefined => {
 
 /** Undefined if the proof no longer counts. */
 export const deathOf = (proof: string, remains: Remains): Death | undefined => {
-  const { nowMillis, renewedAtMillis, startedAtMillis, wasSeenAlive } = remains
+  const { nowMillis, renewedAtMillis, startedAtMillis, wasSeenAlive, wasSettled } = remains
   // A renewal in the future means that the clock was set back, by an unknown amount.
   const isDated = nowMillis >= renewedAtMillis - 1
   const validMillis = validMillisOf(proof) ?? 0
   const ageMillis = Math.max(0, nowMillis - renewedAtMillis)
   if (validMillis !== Infinity && (!isDated || ageMillis >= validMillis)) return undefined
   const isBeforeStart = !wasSeenAlive && renewedAtMillis <= startedAtMillis
-  return { proof, ageMillis, leftMillis: validMillis - ageMillis, isBeforeStart }
+  return { proof, ageMillis, leftMillis: validMillis - ageMillis, isBeforeStart, wasSettled }
 }

@@ -7,6 +7,7 @@ import { Duration, Effect, Layer, Option, Schedule, Schema, Stream, Subscription
 import { quorumSize } from "../../core/quorumSize.ts"
 import { Election, type Leadership, NotLeading, type Quorum } from "../../Election.ts"
 import { explainCall } from "../../leadership/clusterLeader.ts"
+import { reportDeaths } from "../../leadership/deathNotices.ts"
 import type { LeadershipExplanation } from "../../leadership/LeadershipExplanation.ts"
 import { hintCall, leadershipCall, noVote } from "./answerFollowers.ts"
 import { answerAfterReset, bestAnswer, calmMillis, isSure, restMillis, type VoterAnswer } from "./core/following.ts"
@@ -50,7 +51,9 @@ export const makeFollower = Effect.fnUntraced(function* (options: FollowOptions)
     quorum: noQuorum(options)
   })
   const leadership = Effect.map(SubscriptionRef.get(told), (now) => now.leadership)
-  const askVoters = makeAskVoters(options, yield* PeerCalls)
+  const calls = yield* PeerCalls
+  const askVoters = makeAskVoters(options, calls)
+  yield* reportDeaths(calls, () => options.voters)
   yield* follow(options, { membership, told, askVoters })
 
   const notLeading = Effect.flatMap(leadership, ({ leader }) => Effect.fail(new NotLeading({ node: self, leader })))

@@ -12,6 +12,7 @@ import { Membership } from "@coterie/membership"
 import { checkOptions } from "@coterie/membership/internal/options"
 import { Clock, Duration, Effect, Layer, Option, Random, Scope } from "effect"
 
+import { DeathProofs } from "../../deaths/DeathProofs.ts"
 import { Election, type Leadership } from "../../Election.ts"
 import { inSeconds } from "../../leadership/core/clockTerm.ts"
 import { makeLeadershipNews } from "../../leadership/leadershipNews.ts"
@@ -28,6 +29,7 @@ import {
   leaseLeftMillis,
   overlapLeftMillis
 } from "./core/leaseContenderState.ts"
+import { leaseProofTerms } from "./holderDeaths.ts"
 import { drawSmallTerm, readGrants, recordGrants } from "./leaderNotes.ts"
 import { leaseElectionLoop } from "./leaseElectionMetrics.ts"
 import { makeLeaseElectionNode } from "./leaseElectionNode.ts"
@@ -66,7 +68,8 @@ const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.T
   const timing = timingOf(options)
   const given = yield* LeaseStore
   const { standAside, store } = withStandAside(withEpochsAbove(given, termsAbove), options.ttl)
-  const holder = holderName(self, yield* randomRun)
+  const proof = yield* (yield* DeathProofs).offer(leaseProofTerms(given, timing.ttlMillis))
+  const holder = holderName(self, yield* randomRun, proof?.name)
   // This scope outlives the handover at shutdown, during which the node must keep renewing its lease.
   const scope = yield* Scope.fork(yield* Effect.scope)
   const { announce, changes, until } = yield* makeLeadershipNews
@@ -98,7 +101,7 @@ const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.T
   })
   yield* leaseElectionLoop.register
   const node = yield* makeLeaseElectionNode(
-    { self, holder, name: options.name, timing },
+    { self, holder, name: options.name, timing, proof },
     {
       announce,
       announceConfirmed: confirmed.announce,

@@ -6,6 +6,7 @@ import { logSeldom } from "@coterie/membership/internal/logSeldom"
 import { Cause, Duration, Effect, Random, type Scope } from "effect"
 
 import { ProtocolViolation, TimedOut } from "../../ConsensusGroups.ts"
+import type { OfferedProof } from "../../deaths/Witness.ts"
 import type { Leadership } from "../../Election.ts"
 import { driveCore, leaseClock } from "../../leadership/driveCore.ts"
 import { makeElectionReporter } from "../../leadership/electionMetrics.ts"
@@ -27,6 +28,7 @@ import {
 } from "./core/leaseContenderState.ts"
 import { leaseWait } from "./core/leaseWait.ts"
 import { type FollowCall, makeFollowCall } from "./followCall.ts"
+import { makeHolderWatch } from "./holderDeaths.ts"
 import { leaseElectionLoop, makeStoreReporter, warnOfOldStore } from "./leaseElectionMetrics.ts"
 import { makeWaitLog, warnOfLostWrites } from "./reportWait.ts"
 
@@ -40,6 +42,8 @@ export interface LeaseContender {
   readonly holder: string
   readonly name: string
   readonly timing: ContenderTiming
+  /** The proof of death that `holder` names. */
+  readonly proof?: OfferedProof | undefined
 }
 
 /** What a node reports to. */
@@ -54,12 +58,12 @@ export interface LeaseElectionOwner {
 
 /** A node that contends from now until its scope closes. */
 export const makeLeaseElectionNode = Effect.fnUntraced(function* (
-  { holder, name, self, timing }: LeaseContender,
+  { holder, name, proof, self, timing }: LeaseContender,
   owner: LeaseElectionOwner
 ) {
   const nowMillis = yield* leaseClock
   const scope = yield* Effect.scope
-  const call = yield* makeCaller({ name, holder, timing })
+  const call = yield* makeCaller({ name, holder, timing, proof })
   const followCall = yield* makeFollowCall(name, timing)
   const store = yield* LeaseStore
   const { keepsReleased, mayLoseWrites, system } = store
@@ -75,6 +79,8 @@ export const makeLeaseElectionNode = Effect.fnUntraced(function* (
   })
   const logWait = makeWaitLog(name, timing)
   if (timing.outageMillis !== undefined && mayLoseWrites === true) yield* warnOfLostWrites(system)
+  const holders = yield* makeHolderWatch((dead, death) => apply({ _tag: "Died", holder: dead, death }))
+  let heldSinceMillis: number | undefined
 
   const driver = yield* driveCore<BareEvent, ContenderEffect>({
     nowMillis,
@@ -82,6 +88,8 @@ export const makeLeaseElectionNode = Effect.fnUntraced(function* (
       Effect.map(Random.next, (random) => {
         const [next, effects] = stepContender(state, { ...event, nowMillis: now, random })
         state = next
+        heldSinceMillis = state.role._tag === "Holding" ? (heldSinceMillis ?? now) : undefined
+        proof?.hold(heldSinceMillis === undefined ? undefined : now - heldSinceMillis)
         return effects
       }),
     // Timers stop while the machine is suspended. Checking at every poll notices a lease that expired meanwhile.
@@ -97,6 +105,8 @@ export const makeLeaseElectionNode = Effect.fnUntraced(function* (
       yield* owner.announceConfirmed(leadershipOf(confirmedLeader(state, yield* nowMillis)))
       yield* reporter.set("quorum", state.reachable ? 1 : 0)
       yield* logWait(yield* wait)
+      const seen = state.sighting?.lease?.holder
+      yield* holders.watch(seen === holder ? undefined : seen)
     })
   })
   const apply = (event: BareEvent): Effect.Effect<void> => Effect.asVoid(driver.apply(event))
@@ -178,7 +188,7 @@ const storeWait = (store: LeaseStore["Service"], name: string, terms: Pick<TakeO
  * Calls the store for the core. A call times out after a third of the time to live, so that a failed renewal can be
  * retried.
  */
-const makeCaller = Effect.fnUntraced(function* ({ holder, name, timing }: Omit<LeaseContender, "self">) {
+const makeCaller = Effect.fnUntraced(function* ({ holder, name, proof, timing }: Omit<LeaseContender, "self">) {
   const store = yield* LeaseStore
   const timeoutMillis = timing.ttlMillis / 3
   const nowMillis = yield* leaseClock
@@ -198,9 +208,18 @@ const makeCaller = Effect.fnUntraced(function* ({ holder, name, timing }: Omit<L
       case "Renew":
         return Effect.map(store.renew(name, { holder, epoch: call.epoch }), doneOrRefused)
       case "Release":
-        return Effect.map(store.release(name, { holder, epoch: call.epoch }), doneOrRefused)
+        return Effect.map(release(call), doneOrRefused)
     }
   }
+
+  const release = Effect.fnUntraced(function* ({ epoch, of }: Extract<LeaseCall, { readonly _tag: "Release" }>) {
+    // A store that waits for a forgotten holder may show a dead one that had a successor.
+    if (of !== undefined && (yield* storeWait(store, name, { ttlMillis: timing.ttlMillis })) > 0) return false
+    return yield* store.release(name, { holder: of ?? holder, epoch })
+  })
+
+  const renewProof = (call: LeaseCall, { _tag }: LeaseAnswer) =>
+    Effect.sync(() => (_tag === "Taken" || (_tag === "Done" && call._tag === "Renew")) && proof?.renew())
 
   const failed = (call: LeaseCall, reason: LeaseStoreError["reason"]) =>
     Effect.fail(new LeaseStoreError({ store: store.system, operation: operations[call._tag], reason }))
@@ -223,6 +242,7 @@ const makeCaller = Effect.fnUntraced(function* ({ holder, name, timing }: Omit<L
         )
       ),
       leaseElectionLoop.iteration,
+      Effect.tap((answer) => renewProof(call, answer)),
       Effect.tap(reportStore.answered),
       Effect.catchTag("LeaseStoreError", (error) =>
         Effect.as(reportStore.failed(error), {

@@ -7,6 +7,7 @@ import { closingTimeout } from "@coterie/membership/internal/closingTimeout"
 import { Effect, FiberSet, Layer, Option, Schema } from "effect"
 
 import { ElectionConfig, piggybackConfig } from "../../leadership/configPiggyback.ts"
+import { deathCall, ProofName, reportDeaths } from "../../leadership/deathNotices.ts"
 import type { LeaseMessage } from "./core/leaseMessages.ts"
 import { countDropped } from "./leaseMetrics.ts"
 import { type LeaseHandlers, LeaseTransport } from "./LeaseTransport.ts"
@@ -48,6 +49,7 @@ const Messages = Schema.Array(
       asksBack: Schema.optionalKey(Schema.Boolean),
       isSitting: Schema.optionalKey(Schema.Boolean),
       lastingMillis,
+      proof: Schema.optionalKey(ProofName),
       ...claiming
     }),
     Schema.TaggedStruct("Answer", {
@@ -106,6 +108,7 @@ export const HeartbeatLeaseTransport = {
 
 const make = Effect.fnUntraced(function* () {
   const heartbeats = yield* Heartbeats
+  const calls = yield* PeerCalls
   const exchange = yield* makeExchange(heartbeats)
   let begun = false
 
@@ -160,6 +163,9 @@ const make = Effect.fnUntraced(function* () {
         (from, config) => handlers.onConfig(from, config)
       )
       yield* Effect.addFinalizer(() => Effect.sync(() => (exchange.handlers = undefined)))
+      const { onDeath = () => Effect.void } = handlers
+      yield* deathCall.serve(calls, ({ proof }) => onDeath(proof))
+      yield* reportDeaths(calls, () => heartbeats.configured.filter((id) => id !== heartbeats.self), onDeath)
     })
   })
 })

@@ -22,6 +22,8 @@ export interface LeaseHandlers {
   readonly config: string
   /** A node, member or not, has sent its configuration. */
   onConfig(from: NodeId, config: string): Effect.Effect<void>
+  /** A node has proven the death of the process with this proof. A transport that never calls it lets leases expire. */
+  readonly onDeath?: (proof: string) => Effect.Effect<void>
 }
 
 /** Carries lease messages. */

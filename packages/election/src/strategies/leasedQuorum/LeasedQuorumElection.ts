@@ -80,7 +80,8 @@ const handlersOf = (node: Node, isClosing: () => boolean): LeaseHandlers => ({
   get config() {
     return node.config()
   },
-  onConfig: (from, config) => node.offer({ _tag: "ConfigHeard", from, config })
+  onConfig: (from, config) => node.offer({ _tag: "ConfigHeard", from, config }),
+  onDeath: (proof) => node.offer({ _tag: "Died", proof })
 })
 
 /** A voter may have missed the last record, so only the absence of any record is certain. */

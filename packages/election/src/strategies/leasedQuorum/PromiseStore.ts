@@ -60,5 +60,7 @@ export const StoredSettings = Schema.Struct({
   listVersion: Schema.Int,
   lastingMillis: Schema.optional(Schema.Finite),
   waitMillis: Schema.optional(Schema.Finite),
+  proof: Schema.optional(Schema.String),
+  hasReleased: Schema.optional(Schema.Boolean),
   stoppedAmong: Schema.optional(Schema.Array(Schema.String))
 })

@@ -3,9 +3,11 @@ import type { Undated } from "@coterie/membership/internal/core/Undated"
 import { OptionInvalid } from "@coterie/membership/internal/options"
 import { Clock, Effect, Option, Random } from "effect"
 
+import { DeathProofs } from "../../deaths/DeathProofs.ts"
 import type { Leadership } from "../../Election.ts"
 import { ChangingVoters, type ListedVoters } from "../../leadership/ChangingVoters.ts"
 import { clockTerm } from "../../leadership/core/clockTerm.ts"
+import { votersTopic } from "../../leadership/deathNotices.ts"
 import { driveCore, leaseClock } from "../../leadership/driveCore.ts"
 import { makeLeadershipReader } from "../../leadership/leadershipNews.ts"
 import { runName } from "./core/incarnations.ts"
@@ -19,9 +21,11 @@ import {
   type LeasedQuorumTiming
 } from "./core/leasedQuorumState.ts"
 import { restsUntilMillis } from "./core/leaseRest.ts"
+import { isAlone } from "./core/provenDeath.ts"
 import { mayElectApart, type VotedUnder } from "./core/votedUnder.ts"
 import { countMissedEvent, countSaveFailure, reportLease, reportStart } from "./leaseMetrics.ts"
 import { LeaseTransport } from "./LeaseTransport.ts"
+import { lastVotersDeath, recordRelease } from "./loneVoter.ts"
 import { PromiseStore, PromiseStoreFailed } from "./PromiseStore.ts"
 
 /** An event without its time and random number, which the node adds. */
@@ -44,9 +48,16 @@ const firstState = Effect.fnUntraced(function* (timing: LeasedQuorumTiming) {
   const listed = Option.getOrUndefined(yield* Effect.serviceOption(ChangingVoters))?.current()
   const store = yield* PromiseStore
   const voted = yield* store.loadVoted ?? Effect.undefined
+  const voters = listed?.ids ?? members
+  // Nobody restores a lone voter's state beside a running leader, so its proof needs no time limit.
+  const validMillis = isAlone(self, voters) ? Infinity : 2 * timing.leaseMillis
+  const proof = yield* (yield* DeathProofs).offer({ topic: votersTopic, validMillis })
+  const lastDeath = yield* lastVotersDeath(voted)
   const state = startLeasedQuorum({
     self,
-    members: listed?.ids ?? members,
+    members: voters,
+    proof: proof?.name,
+    isLastVoterDead: lastDeath !== undefined,
     listVersion: listed?.version ?? 0,
     timing,
     promised: yield* store.load,
@@ -55,7 +66,7 @@ const firstState = Effect.fnUntraced(function* (timing: LeasedQuorumTiming) {
     run: runName(yield* Clock.currentTimeMillis, yield* Random.next)
   })
   if (voted === undefined || !mayElectApart(voted, { voters: state.members, listVersion: state.listVersion }))
-    return state
+    return { first: state, lastDeath, proof }
   const detail = `${self} last voted among ${voted.voters.join(", ")}, and these voters and ${state.members.join(", ")} could each elect a leader. Add or remove only one voter in each deploy, or stop all old voters and delete their state files`
   return yield* Effect.die(new OptionInvalid({ of: "LeasedQuorumElection", option: "voters", detail }))
 })
@@ -77,7 +88,10 @@ export const makeLeasedQuorumNode = Effect.fnUntraced(function* (timing: LeasedQ
   const store = yield* PromiseStore
   const nowMillis = yield* leaseClock
   const { self } = transport
-  let state = yield* firstState(timing)
+  const { first, lastDeath, proof } = yield* firstState(timing)
+  const { forget } = yield* DeathProofs
+  let state = first
+  yield* Effect.addFinalizer(() => recordRelease(store, state))
   let restEndMillis = -Infinity
   let won: { readonly epoch: number; readonly voters: ListedVoters } | undefined
   const leadershipOf = makeLeadershipReader()
@@ -90,7 +104,11 @@ export const makeLeasedQuorumNode = Effect.fnUntraced(function* (timing: LeasedQ
     const [next, effects] = stepLeasedQuorum(state, moment, clockTerm(yield* Clock.currentTimeMillis))
     const promise = effects.findLast(({ _tag }) => _tag === "Persist")
     if (promise?._tag === "Persist") yield* saveIn(store, promise)
+    if (lastDeath !== undefined && next.hasVoted && !state.hasVoted) yield* forget(lastDeath)
     state = next
+    // Before anything is sent: a run that has lent its vote to another must not pass for a leader.
+    proof?.hold(state.role._tag === "Holder" ? nowMillis - state.role.heldSinceMillis : undefined)
+    if (state.role._tag === "Holder" && (event._tag === "Beat" || promise !== undefined)) proof?.renew()
     for (const effect of effects)
       if (effect._tag === "Lead")
         won = { epoch: effect.epoch, voters: { version: state.listVersion, ids: state.members } }

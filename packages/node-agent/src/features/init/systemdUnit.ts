@@ -52,7 +52,8 @@ ProtectKernelModules=yes
 ProtectKernelTunables=yes
 ProtectProc=invisible
 ProtectSystem=strict
-RemoveIPC=yes
+# After a crash, a socket in /dev/shm proves that the agent has died, so its leases end at once.
+RemoveIPC=no
 # AF_NETLINK lists the network interfaces.
 RestrictAddressFamilies=AF_UNIX AF_INET AF_INET6 AF_NETLINK
 RestrictNamespaces=yes

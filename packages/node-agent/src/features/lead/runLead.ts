@@ -3,6 +3,7 @@ import { once } from "node:events"
 import { createServer } from "node:http"
 
 import { Election } from "@coterie/election"
+import { layerNoProofs } from "@coterie/election/internal/DeathProofs"
 import { electionAt } from "@coterie/election/internal/electionAt"
 import { refuseShards } from "@coterie/election/internal/holderAddress"
 import { makeTickLease, type TickLease } from "@coterie/election/internal/runTick"
@@ -71,7 +72,8 @@ export const runLead = Effect.fnUntraced(function* (flags: LeadFlags) {
     return yield* Effect.raceFirst(work, refuseShards(election, settings.name))
   }).pipe(
     Effect.scoped,
-    Effect.provide(Layer.provideMerge(electionAt(settings, wrap), plainLogger)),
+    // The command, or the program beside a sidecar, can outlive this process, so its death must prove nothing.
+    Effect.provide(Layer.provideMerge(electionAt(settings, wrap), [plainLogger, layerNoProofs])),
     Effect.catchDefect((defect) => (isWrongOption(defect) ? Effect.fail(defect) : Effect.die(defect))),
     Effect.mapError((error) => (isWrongOption(error) ? usageError(error.message) : error)),
     Effect.provideService(References.MinimumLogLevel, "Warn")

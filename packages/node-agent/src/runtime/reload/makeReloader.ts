@@ -73,7 +73,7 @@ export const makeReloader = Effect.fnUntraced(function* (features: ReadonlyArray
       turn.withPermits(1)
     )
   }
-  return { config: running.config, reloader }
+  return { config: running.config, origins: running.origins, reloader }
 })
 
 /** A feature broke its promise not to fail. The settings still count as changed, so the next reload applies them again. */

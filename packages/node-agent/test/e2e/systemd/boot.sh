@@ -16,7 +16,8 @@ mkdir -m 755 /var/lib
 mkdir -m 1777 /var/tmp
 
 mount -t tmpfs -o mode=755 tmpfs /run/dev
-mkdir /run/dev/pts /run/dev/shm /run/dev/mqueue
+mkdir /run/dev/pts /run/dev/mqueue
+mkdir -m 1777 /run/dev/shm
 cp -a /dev/null /dev/zero /dev/full /dev/random /dev/urandom /dev/tty /run/dev
 mount --bind /run/dev /dev
 mount -t devpts -o newinstance devpts /dev/pts

@@ -9,7 +9,8 @@
  * live, and only if the store still has that pair. Each node measures on its own clock. Failsafe mode changes both
  * durations: see `core/failsafe.ts`.
  *
- * This file passes each event to its phase in `core/contender/`: observe, acquire, hold and follow.
+ * This file passes each event to its phase in `core/contender/`: observe, acquire, hold and follow. A proven death ends
+ * the wait early: see `death.ts` there.
  */
 import { claimOn, taken, vacantSince } from "./contender/acquire.ts"
 import { ask, type Moment, nothing, retryMillis, scheduleRead, scheduleRetry, type Step } from "./contender/calls.ts"
@@ -61,7 +62,8 @@ export const stepContender = (state: ContenderState, event: ContenderEvent): Ste
     const [next, more] = stepContender(lost, event)
     return [next, [...effects, ...more]]
   }
-  const [next, effects] = react(state, event)
+  const isSpent = state.death !== undefined && event.nowMillis >= state.death.untilMillis
+  const [next, effects] = react(isSpent ? { ...state, death: undefined } : state, event)
   const [asking, requests] = follow(next, event.nowMillis)
   return [extend(asking), requests.length === 0 ? effects : [...effects, ...requests]]
 }
@@ -72,6 +74,12 @@ const react = (state: ContenderState, event: ContenderEvent): Step => {
       return tick(state, event)
     case "Answered":
       return event.id === state.pending?.id ? answered(state, event) : [state, nothing]
+    case "Died": {
+      const { death, holder, nowMillis } = event
+      const { isBeforeStart, leftMillis, wasSettled } = death
+      const proven = { holder, isBeforeStart, wasSettled, atMillis: nowMillis, untilMillis: nowMillis + leftMillis }
+      return tick({ ...state, death: proven }, event)
+    }
     case "StepDown":
       return stepDown(state, event)
     case "WorkStopped":
@@ -105,6 +113,9 @@ const answered = (state: ContenderState, event: Moment & { readonly answer: Leas
     reachable: answer._tag !== "Unknown",
     trouble: answer._tag === "Unknown" ? answer.detail : undefined
   }
+  // After one try, a dead holder's lease is either free or left to expire.
+  if (pending.call._tag === "Release" && pending.call.of !== undefined && answer._tag !== "Unknown")
+    return ask({ ...idle, death: undefined }, { _tag: "Read" }, nowMillis)
   switch (answer._tag) {
     case "Found": {
       const [next, effects] = tick(scheduleRead(seen(idle, answer.lease, nowMillis), event, timing.pollMillis), event)

@@ -1,5 +1,7 @@
 /** State, events and effects of one contender for a lease in a store, and the questions that can be asked of a state. */
+import type { Death } from "../../../deaths/core/proofName.ts"
 import type { Lease } from "../../../stores/LeaseStore.ts"
+import { type ProvenDeath, usableDeath } from "./contender/death.ts"
 import { earlyExpiryMillis, type Followers, type Following, type FollowReply, type FollowRequest } from "./failsafe.ts"
 
 /** Timing of a contender. Contenders of one lease may differ in it: each waits for the holder's own `ttlMillis`. */
@@ -48,7 +50,8 @@ export type LeaseCall =
       readonly cover?: { readonly untilMillis: number; readonly ttlMillis: number }
     }
   | { readonly _tag: "Renew"; readonly epoch: number }
-  | { readonly _tag: "Release"; readonly epoch: number }
+  /** `of` is a dead holder whose lease is released. Without it, the lease is this run's own. */
+  | { readonly _tag: "Release"; readonly epoch: number; readonly of?: string }
 
 /** What became of a call. */
 export type LeaseAnswer =
@@ -100,6 +103,7 @@ export interface ContenderState {
   readonly timing: ContenderTiming
   readonly role: ContenderRole
   readonly sighting: Sighting | undefined
+  readonly death?: ProvenDeath | undefined
   /** Highest epoch seen; the next one taken lies above it, whatever became of the store. */
   readonly highestEpoch: number
   /** Whether the store keeps a released lease, so that a missing one was lost. */
@@ -159,6 +163,14 @@ export type ContenderEvent =
       readonly random: number
       readonly reply: FollowReply
     }
+  /** The process of this holder has died on this node's machine. */
+  | {
+      readonly _tag: "Died"
+      readonly nowMillis: number
+      readonly random: number
+      readonly holder: string
+      readonly death: Pick<Death, "isBeforeStart" | "leftMillis" | "wasSettled">
+    }
   /** Leadership is to be given up; ignored by a node that does not lead. */
   | { readonly _tag: "StepDown"; readonly nowMillis: number; readonly random: number }
   /** The leader's work has ended after `StopLeading`. */
@@ -210,7 +222,8 @@ export const renews = ({ stopUntilMillis }: Holding, nowMillis: number): boolean
 
 /** Whether leadership is being given up: work is stopping, or a release has not been answered. */
 export const isSteppingDown = ({ pending, role }: ContenderState): boolean =>
-  (role._tag === "Holding" && role.stopUntilMillis !== undefined) || pending?.call._tag === "Release"
+  (role._tag === "Holding" && role.stopUntilMillis !== undefined) ||
+  (pending?.call._tag === "Release" && pending.call.of === undefined)
 
 /** Who leads as far as this node knows: itself, or another whose lease it has seen renewed lately enough. */
 export const knownLeader = (
@@ -236,15 +249,17 @@ export const overlapLeftMillis = ({ overlapUntilMillis = -Infinity }: ContenderS
 
 /**
  * When we may treat the lease as expired: `ttl` after we last saw it change, by our own clock. A listed follower may do
- * so sooner.
+ * so sooner, and so may a witness of the holder's death.
  */
-export const expiresAtMillis = ({ following, sighting, timing }: ContenderState): number => {
+export const expiresAtMillis = (state: ContenderState): number => {
+  const { following, sighting, timing } = state
   if (sighting?.lostUntilMillis !== undefined) return sighting.lostUntilMillis
   if (sighting?.lease?.holder === undefined) return -Infinity
   const { lease, sinceMillis } = sighting
   return Math.min(
     sinceMillis + lease.ttlMillis * (1 + timing.drift),
-    earlyExpiryMillis(following, lease, sinceMillis, timing) ?? Infinity
+    earlyExpiryMillis(following, lease, sinceMillis, timing) ?? Infinity,
+    usableDeath(state)?.atMillis ?? Infinity
   )
 }
 
@@ -264,8 +279,15 @@ export const dueAtMillis = (state: ContenderState, nowMillis: number): number | 
   return moments.length === 0 ? undefined : Math.min(...moments)
 }
 
-/** The holder's name in the store: the node, and which run of it, so that two runs are never taken for one. */
-export const holderName = (node: string, run: string): string => `${node}#${run}`
+/**
+ * The holder's name in the store: the node, and which run of it, so that two runs are never taken for one. To 2.0, the
+ * name of the run's proof of death is a part of the run.
+ */
+export const holderName = (node: string, run: string, proof?: string): string =>
+  `${node}#${run}${proof === undefined ? "" : `.${proof}`}`
+
+/** The proof of death in a holder's name. */
+export const proofOf = (holder: string): string | undefined => /#[\da-z]+\.([\da-z-]+)$/.exec(holder)?.[1]
 
 /** The node in a holder's name. */
 export const nodeOf = (holder: string): string => {

@@ -80,6 +80,16 @@ const hearAnother = (
 const otherThan = (run: string, rival: Rival | undefined): Heard | undefined =>
   rival === undefined || rival.run === run ? rival?.previous : { run: rival.run, heardMillis: rival.heardMillis }
 
+/**
+ * The member's processes once this one is proven dead, and has lent its vote only to itself. Undefined if none is left.
+ * Of three processes, none is forgotten early.
+ */
+export const withoutRun = (known: MemberRun, run: string): MemberRun | undefined => {
+  const { rival } = known
+  if (known.run !== run || rival?.previous !== undefined) return known
+  return rival && { run: rival.run, heardMillis: rival.heardMillis, rival: undefined }
+}
+
 /** Whether a vote of the process that speaks for the member may be relied upon. */
 export const votes = ({ rival }: MemberRun, nowMillis: number, { overMillis }: RunTiming): boolean =>
   rival === undefined || nowMillis - rival.votingMillis >= overMillis

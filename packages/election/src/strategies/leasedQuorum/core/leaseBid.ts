@@ -44,7 +44,8 @@ export const request = (
   run: state.run,
   ...(yieldsVote(state, nowMillis) ? { yields: true } : {}),
   ...(kind === "bid" && state.role._tag === "Holder" && { isSitting: true }),
-  ...(kind !== "query" && { lastingMillis: state.role._tag === "Holder" ? state.lastingMillis : 0 })
+  ...(kind !== "query" && { lastingMillis: state.role._tag === "Holder" ? state.lastingMillis : 0 }),
+  ...(kind === "renew" && state.proof !== undefined && { proof: state.proof })
 })
 
 /** Queries the other members, except those whose last response is still good enough. */
@@ -123,8 +124,9 @@ export const persisted = (before: LeasedQuorumState, after: LeasedQuorumState): 
   const { lastingMillis, promised } = after.acceptor
   const isSame = promised === before.acceptor.promised && lastingMillis === before.acceptor.lastingMillis
   if (isSame && after.hasVoted === before.hasVoted && after.earlier === before.earlier) return nothing
-  const { earlier, listVersion, members: voters, timing } = after
-  const settings = earlier ?? { voters, leaseMillis: timing.leaseMillis, listVersion }
+  const { earlier, listVersion, members: voters, proof, timing } = after
+  const ofLoneVoter = voters.length === 1 && proof !== undefined && { proof }
+  const settings = earlier ?? { voters, leaseMillis: timing.leaseMillis, listVersion, ...ofLoneVoter }
   return [{ _tag: "Persist", promised, voted: { ...settings, lastingMillis } }]
 }
 

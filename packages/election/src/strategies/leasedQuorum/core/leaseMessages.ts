@@ -39,6 +39,8 @@ export type LeaseRequest = Claiming & {
   readonly isSitting?: boolean
   /** How long the leases that the sender gives out may last; 0 while it gives out none. A query has none. */
   readonly lastingMillis?: number
+  /** In a renewal: the sender's proof of death. See `provenDeath.ts`. */
+  readonly proof?: string
 }
 
 /**

@@ -1,7 +1,7 @@
 /** The order of preference among leaders: the live member with the smallest id, willing members first. */
 import { quorumSize } from "../../../core/quorumSize.ts"
 import { votes } from "./incarnations.ts"
-import { activeGrant } from "./leaseAcceptor.ts"
+import { activeGrant, isOf } from "./leaseAcceptor.ts"
 import { isUnlisted, type LeasedQuorumState, liveMembers, runTimingOf } from "./leasedQuorumState.ts"
 import { awaitedClaim } from "./otherLeaders.ts"
 
@@ -64,8 +64,10 @@ export const mayStillWin = (state: LeasedQuorumState, refusedBy: ReadonlyArray<s
  * Who leads or let its lease run out: once bids are due, it is gone or too slow, so nobody waits for it. One that has
  * been heard from since then had only lost its quorum, and keeps its place in line.
  */
-const lastHolder = ({ acceptor: { grant }, contacts }: LeasedQuorumState): string | undefined => {
+const lastHolder = ({ acceptor: { grant }, contacts, dead }: LeasedQuorumState): string | undefined => {
   if (grant?.established !== true) return undefined
+  // Its next process may be heard already, but cannot lead for a lease.
+  if (dead !== undefined && isOf(grant, dead.holder, dead.run)) return grant.holder
   const lastSeenMillis = contacts.get(grant.holder)?.lastSeenMillis ?? -Infinity
   return lastSeenMillis > grant.expiresAtMillis ? undefined : grant.holder
 }

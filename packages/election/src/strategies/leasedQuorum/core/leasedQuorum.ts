@@ -61,6 +61,7 @@ import {
   withClaim,
   withdrawClaim
 } from "./otherLeaders.ts"
+import { hearDeath, hearProof, isFromDead, skipWaitIfAlone } from "./provenDeath.ts"
 import type { VotedUnder } from "./votedUnder.ts"
 
 /** A node that just started, with the promise it had on disk (0 for none). */
@@ -73,6 +74,10 @@ export const startLeasedQuorum = (options: {
   readonly nowMillis: number
   /** Name of this process, see `runName`. */
   readonly run: string
+  /** This process's proof of death. */
+  readonly proof?: string | undefined
+  /** Whether the run with the proof in `voted` is proven dead. Default false. */
+  readonly isLastVoterDead?: boolean
   /** The version of `members`. Default 0, the configured list. */
   readonly listVersion?: number
 }): LeasedQuorumState => {
@@ -80,6 +85,7 @@ export const startLeasedQuorum = (options: {
   const state: LeasedQuorumState = {
     self: options.self,
     run: options.run,
+    proof: options.proof,
     startedMillis: options.nowMillis,
     namedRival: undefined,
     members,
@@ -111,7 +117,7 @@ export const startLeasedQuorum = (options: {
     standsAside: false,
     cannotSave: false
   }
-  return doubtList(awaitingAll(state), options.voted)
+  return doubtList(awaitingAll(skipWaitIfAlone(state, options.voted, options.isLastVoterDead ?? false)), options.voted)
 }
 
 const awaitingAll = (state: LeasedQuorumState): LeasedQuorumState =>
@@ -140,7 +146,11 @@ const react = (state: LeasedQuorumState, event: LeasedQuorumEvent): Step => {
     case "Beat":
       return beat(state, event.nowMillis)
     case "Received":
-      return received(state, event.from, event.message, event.nowMillis)
+      return isFromDead(state, event.from, event.message)
+        ? [state, nothing]
+        : received(state, event.from, event.message, event.nowMillis)
+    case "Died":
+      return [hearDeath(state, event.proof, event.nowMillis), nothing]
     case "ConfigHeard":
       return event.from === state.self ? [state, nothing] : configHeard(state, event)
     case "Relisted":
@@ -348,7 +358,7 @@ const onRequest = (
   message: LeaseRequest,
   { counts, nowMillis }: { readonly counts: boolean; readonly nowMillis: number }
 ): Step => {
-  const [state, news] = configHeard(before, { config: message.config, from, nowMillis })
+  const [state, news] = configHeard(hearProof(before, from, message), { config: message.config, from, nowMillis })
   let next = state
   let verdict: LeaseAnswer["verdict"] = null
   const earlier = votesAsBefore(state, message.config, nowMillis) ? state.earlier : undefined

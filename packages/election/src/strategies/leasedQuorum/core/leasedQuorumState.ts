@@ -104,11 +104,24 @@ interface Claim {
   readonly untilMillis: number
 }
 
+/** A leader whose death could be proven. */
+interface ProvableLeader {
+  readonly holder: string
+  readonly run: string
+  readonly epoch: number
+  readonly proof: string
+}
+
 /** State of one node of a leased quorum. */
 export interface LeasedQuorumState {
   readonly self: string
   /** This process: grants belong to it, not to the id. */
   readonly run: string
+  /** This process's proof of death, if it has one. */
+  readonly proof?: string | undefined
+  /** The last leader that has named a proof, and the last whose death was proven. See `provenDeath.ts`. */
+  readonly provable?: ProvableLeader
+  readonly dead?: ProvableLeader
   readonly startedMillis: number
   /** The other process with this node's id that was reported last. */
   readonly namedRival: string | undefined
@@ -189,6 +202,8 @@ export type LeasedQuorumEvent =
       readonly from: string
       readonly config: string
     }
+  /** A node has proven the death of the leader with this proof. */
+  | { readonly _tag: "Died"; readonly nowMillis: number; readonly proof: string }
   /** A later list of voters, with this node in it, is on this node's disk. */
   | {
       readonly _tag: "Relisted"

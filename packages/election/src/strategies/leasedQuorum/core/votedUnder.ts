@@ -8,6 +8,10 @@ export interface VotedUnder extends LeaseSettings {
   readonly lastingMillis?: number | undefined
   /** How much longer the last vote may be valid, in ms, if the node has waited out a part of it. */
   readonly waitMillis?: number | undefined
+  /** Of a lone voter: the proof of death of the run that voted. See `provenDeath.ts`. */
+  readonly proof?: string | undefined
+  /** Of a lone voter: the run that voted has stopped leading for good. */
+  readonly hasReleased?: boolean | undefined
   /** The `StopRecord`, if the process stopped in order. */
   readonly stoppedAmong?: ReadonlyArray<string> | undefined
 }

@@ -9,6 +9,7 @@ import {
   type PendingCall
 } from "../leaseContenderState.ts"
 import { type Moment, nothing, scheduleRetry, type Step } from "./calls.ts"
+import { usableDeath } from "./death.ts"
 import { confirmed } from "./hold.ts"
 
 /** The call that takes or releases the lease as it was last read, if one is due. */
@@ -20,6 +21,9 @@ export const claimOn = (state: ContenderState, nowMillis: number): LeaseCall | u
   const standsBack = nowMillis < standBackUntilMillis
   // Ours, and not held: a takeover or a release whose answer was lost. Its epoch is over, the lease is not.
   if (isOurs && standsBack) return { _tag: "Release", epoch: lease.epoch }
+  const death = usableDeath(state)
+  if (death?.wasSettled === true && lease !== undefined)
+    return { _tag: "Release", epoch: lease.epoch, of: death.holder }
   return !standsBack && (isOurs || nowMillis >= expiresAtMillis(state))
     ? { _tag: "TakeOver", from: lease, epochMin: highestEpoch + 1, ...coverOf(state) }
     : undefined

@@ -1,0 +1,32 @@
+/** One proof for many short elections, such as the ticks of jobs, so that a process needs one socket for all of them. */
+import { Effect, type Scope } from "effect"
+
+import { probationMillis, type ProofTerms } from "./core/proofName.ts"
+import { DeathProofs } from "./DeathProofs.ts"
+import type { Witness } from "./Witness.ts"
+
+/** A witness whose every offer is the same proof. That proof is settled while none of its leases is on probation. */
+export const shareProof = Effect.fnUntraced(function* (
+  terms: ProofTerms
+): Effect.fn.Return<Witness, never, Scope.Scope> {
+  const witness = yield* DeathProofs
+  const proof = yield* witness.offer(terms)
+  // A dead process may have held further leases by the same proof.
+  const forget = () => Effect.void
+  if (proof === undefined) return { ...witness, offer: () => Effect.undefined, forget }
+  const young = new Set<object>()
+  const offer = Effect.sync(() => {
+    const user = {}
+    const hold = (heldMillis: number | undefined): void => {
+      if (heldMillis !== undefined && heldMillis < probationMillis) young.add(user)
+      else young.delete(user)
+      proof.hold(young.size > 0 ? 0 : probationMillis)
+    }
+    return { ...proof, hold }
+  })
+  return {
+    ...witness,
+    offer: () => Effect.acquireRelease(offer, ({ hold }) => Effect.sync(() => hold(undefined))),
+    forget
+  }
+})
