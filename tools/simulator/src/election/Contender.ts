@@ -1,5 +1,6 @@
 /** What the election simulation wants to know of a node, whatever the strategy. */
 import type { SimulatedNode } from "../World.ts"
+import type { MachineProcess } from "./Machines.ts"
 
 /** A node of an election. */
 export interface Contender<M> extends SimulatedNode<M> {
@@ -7,6 +8,7 @@ export interface Contender<M> extends SimulatedNode<M> {
   leadsUntil(): number | undefined
   /** Hands leadership over, to a node or to any other. */
   stepDown(nowMillis: number, to: string | undefined): void
+  readonly process?: MachineProcess | undefined
   /** The token it would write with. */
   readonly token: number
 }

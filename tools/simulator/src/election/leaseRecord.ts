@@ -6,7 +6,8 @@ import type { Lease } from "@coterie/election/-/src/stores/LeaseStore.ts"
 import {
   type LeaseAnswer,
   type LeaseCall,
-  nodeOf
+  nodeOf,
+  proofOf
 } from "@coterie/election/-/src/strategies/lease/core/leaseContenderState.ts"
 
 import type { Invariant, LeadingUntil } from "./invariants.ts"
@@ -25,6 +26,12 @@ export class LeaseRecord {
   /** Real time of the last change. */
   #changedAtMillis = 0
   #broken: string | undefined
+  readonly #dead: ReadonlySet<string>
+
+  /** `dead` has the proofs of the holders that have died, whose leases may end early. */
+  constructor(dead: ReadonlySet<string> = new Set()) {
+    this.#dead = dead
+  }
 
   /** The lease as it is stored. Set it to restore a backup. */
   get lease(): Lease | undefined {
@@ -49,7 +56,9 @@ export class LeaseRecord {
       }
       case "Renew":
       case "Release": {
-        if (lease?.holder !== holder || lease.epoch !== call.epoch) return { _tag: "Refused" }
+        const named = call._tag === "Release" ? (call.of ?? holder) : holder
+        if (lease?.holder !== named || lease.epoch !== call.epoch) return { _tag: "Refused" }
+        this.#checkExpired(holder, realMillis)
         const next = call._tag === "Renew" ? holder : undefined
         this.#change({ ...lease, holder: next, seq: lease.seq + 1 }, realMillis)
         return { _tag: "Done" }
@@ -81,7 +90,7 @@ export class LeaseRecord {
 
   #checkExpired(by: string, realMillis: number): void {
     const lease = this.#lease
-    if (lease?.holder === undefined || lease.holder === by) return
+    if (lease?.holder === undefined || lease.holder === by || this.#dead.has(proofOf(lease.holder) ?? "")) return
     const early = this.#changedAtMillis + lease.ttlMillis - realMillis
     if (early > 0) this.#broken ??= `${by} took the lease of ${lease.holder} ${early.toFixed(1)} ms too early`
   }

@@ -16,6 +16,7 @@ import {
 
 import type { NodeContext } from "../World.ts"
 import type { Contender } from "./Contender.ts"
+import type { MachineProcess } from "./Machines.ts"
 
 const pollMillis = 100
 
@@ -39,6 +40,9 @@ export interface LeasedContenderOptions {
   readonly files?: Array<StateFile>
   /** Is told every effect but those of the protocol itself. Default nobody. */
   readonly told?: (effect: LeasedQuorumEffect, state: LeasedQuorumState) => void
+  /** Without these, the node neither offers nor reports proofs of death. `report` must tell the voters. */
+  readonly process?: MachineProcess
+  readonly report?: (proof: string) => void
 }
 
 /** A node of the leased strategy; its leader's work needs up to `stopMillisMax` to stop. */
@@ -48,6 +52,9 @@ export class LeasedContender implements Contender<LeaseMessage> {
   readonly #told: (effect: LeasedQuorumEffect, state: LeasedQuorumState) => void
   readonly #files: Array<StateFile> | undefined
   readonly #wallAheadMillis: number
+  readonly #report: LeasedContenderOptions["report"]
+  readonly #reported = new Set<string>()
+  readonly process: MachineProcess | undefined
   #state: LeasedQuorumState
 
   constructor(
@@ -57,6 +64,8 @@ export class LeasedContender implements Contender<LeaseMessage> {
       files,
       listVersion = 0,
       nameless,
+      process,
+      report,
       stopMillisMax,
       timing,
       told = () => {},
@@ -67,6 +76,9 @@ export class LeasedContender implements Contender<LeaseMessage> {
     this.#stopMillisMax = stopMillisMax
     this.#told = told
     this.#files = files
+    this.#report = report
+    this.process = process
+    process?.watch(() => context.after(1, "death"))
     this.#wallAheadMillis = context.wallMillis - nowMillis
     const file = files?.[context.disk.get("file") ?? -1]
     this.#state = startLeasedQuorum({
@@ -77,6 +89,7 @@ export class LeasedContender implements Contender<LeaseMessage> {
       promised: file?.promised ?? context.disk.get("promised") ?? 0,
       voted: file?.voted,
       nowMillis,
+      proof: process?.proof,
       run: nameless ? "" : runName(context.wallMillis, context.random.next())
     })
     context.after(context.random.between(0, pollMillis), "poll")
@@ -114,6 +127,9 @@ export class LeasedContender implements Contender<LeaseMessage> {
     } else if (name === "beat") {
       this.#context.after(this.#state.timing.heartbeatMillis, "beat")
       this.#apply({ _tag: "Beat", nowMillis })
+      this.#reportDeaths()
+    } else if (name === "death") {
+      this.#reportDeaths()
     } else {
       this.#apply({ _tag: "WorkStopped", nowMillis, epoch: Number(name) })
     }
@@ -121,6 +137,19 @@ export class LeasedContender implements Contender<LeaseMessage> {
 
   stepDown(nowMillis: number, to: string | undefined): void {
     this.#apply({ _tag: "StepDown", nowMillis, to })
+  }
+
+  /** Tells the node that the process with this proof has died. */
+  hearDeath(nowMillis: number, proof: string): void {
+    this.#apply({ _tag: "Died", nowMillis, proof })
+  }
+
+  #reportDeaths(): void {
+    for (const { proof, wasSettled } of this.process?.deaths() ?? []) {
+      if (!wasSettled || this.#reported.has(proof)) continue
+      this.#reported.add(proof)
+      this.#report?.(proof)
+    }
   }
 
   /** Gives the node a later list of voters. */
@@ -132,12 +161,11 @@ export class LeasedContender implements Contender<LeaseMessage> {
   #apply(event: LeasedQuorumEvent): void {
     const epochMin = this.#files === undefined ? 0 : clockTerm(event.nowMillis + this.#wallAheadMillis)
     const [state, effects] = stepLeasedQuorum(this.#state, event, epochMin)
-    if (effects.length === 0) {
-      this.#state = state
-      return
-    }
     const settle = (): void => {
       this.#state = state
+      const { role } = state
+      this.process?.hold(role._tag === "Holder" ? event.nowMillis - role.heldSinceMillis : undefined)
+      if (role._tag === "Holder" && event._tag === "Beat") this.process?.renew()
       for (const effect of effects) this.#do(effect)
     }
     const promise = effects.findLast(({ _tag }) => _tag === "Persist")

@@ -1,5 +1,6 @@
 /** Runs one scenario with one strategy and one seed. */
 import type { ContenderTiming } from "@coterie/election/-/src/strategies/lease/core/leaseContenderState.ts"
+import type { LeaseMessage } from "@coterie/election/-/src/strategies/leasedQuorum/core/leaseMessages.ts"
 import type { LeasedQuorumTiming } from "@coterie/election/internal/core/leasedQuorumState"
 
 import { calm } from "../faults.ts"
@@ -9,6 +10,7 @@ import type { Contender } from "./Contender.ts"
 import type { Invariant, LeadingUntil } from "./invariants.ts"
 import { LeasedContender } from "./leasedContender.ts"
 import { LeaseRecord } from "./leaseRecord.ts"
+import { Machines } from "./Machines.ts"
 import { type ElectionMeasure, measureElection } from "./measure.ts"
 import type { Scenario } from "./scenarios.ts"
 import { StoreContender, storeId, type StoreMessage, StoreSeat } from "./storeContender.ts"
@@ -52,6 +54,8 @@ export interface ElectionRun {
    * would hide. Default false.
    */
   readonly nameless?: boolean
+  /** Plants a false proof of death: see `MachinesOptions`. */
+  readonly trustsTimeouts?: boolean
 }
 
 /** A restarted voter waits out a lease, and so may a leader whose work is slow to stop; several may follow each other. */
@@ -71,40 +75,50 @@ export const runElection = ({ nodes, scenario, seed, strategy, ...changed }: Ele
   const used = { ...timing, ...changed.timing }
   const working = { timing: used, stopMillisMax: scenario.stopMillisMax }
   const starts = new Map<string, number>()
+  const { trustsTimeouts } = changed
+  const placing = { seed, count: scenario.machines, leaseMillis: used.leaseMillis, trustsTimeouts }
   switch (strategy) {
-    case "leased":
-      return agreeing(
-        new World({
-          ...common,
-          start: (context, now) => {
-            const count = (starts.get(context.id) ?? 0) + 1
-            starts.set(context.id, count)
-            const voters = changed.voters?.(context.id, count)
-            const nameless = changed.nameless ?? false
-            return new LeasedContender(context, now, {
-              ...working,
-              nameless,
-              ...(voters === undefined ? {} : { voters })
-            })
-          }
-        }),
-        scenario,
-        leasedGraceMillis
-      )
+    case "leased": {
+      const machines = new Machines(placing, () => world.now)
+      const world: World<LeaseMessage, LeasedContender> = new World({
+        ...common,
+        start: (context, now) => {
+          const count = (starts.get(context.id) ?? 0) + 1
+          starts.set(context.id, count)
+          const voters = changed.voters?.(context.id, count)
+          const nameless = changed.nameless ?? false
+          return new LeasedContender(context, now, {
+            ...working,
+            nameless,
+            ...(voters === undefined ? {} : { voters }),
+            ...(!nameless && { process: machines.start(context.id) }),
+            report: (proof) => tellVoters(world, context.id, proof)
+          })
+        }
+      })
+      return agreeing(world, scenario, leasedGraceMillis)
+    }
     case "lease": {
-      const record = new LeaseRecord()
+      const machines = new Machines(placing, () => world.now)
+      const record = new LeaseRecord(machines.dead)
       const world: World<StoreMessage, StoreContender | StoreSeat> = new World({
         ...common,
         bystanders: [storeId],
         start: (context, now) =>
           context.id === storeId
             ? new StoreSeat(context, record, () => world.now)
-            : new StoreContender(context, now, working)
+            : new StoreContender(context, now, { ...working, process: machines.start(context.id) })
       })
       world.start(storeId)
       return measured(world, scenario, [record.leadsByTheLease(), record.takenOverWhenExpired()])
     }
   }
+}
+
+const tellVoters = (world: World<LeaseMessage, LeasedContender>, from: string, proof: string): void => {
+  for (const { id } of world.seats)
+    for (const delay of id === from ? [0] : world.network.deliveries(from, id))
+      world.at(world.now + delay, () => world.tell(id, (node, now) => node.hearDeath(now, proof)))
 }
 
 const agreeing = <M, N extends Naming<M>>(

@@ -16,6 +16,8 @@ export interface Scenario {
   readonly needsStore: boolean
   /** Until when two may lead, as the documentation says of this fault; default never. */
   readonly twoLeadersUntilMillis?: number
+  /** How many machines the nodes share. Default: the seed decides. */
+  readonly machines?: number
   inject<M, N extends Contender<M>>(world: World<M, N>): void
 }
 
@@ -72,6 +74,21 @@ const rollingRestart = (apartMillis: number): Scenario =>
     }
   })
 
+/** Crashes only the node's process, so that its machine proves the death. It comes back after a while. */
+const kill = <M, N extends Contender<M>>(world: World<M, N>, id: string, downMillis: number): void => {
+  world.seats.find((seat) => seat.id === id)?.node?.process?.die()
+  restart(world, id, downMillis)
+}
+
+/** Crashes all nodes on this node's machine. */
+const losePower = <M, N extends Contender<M>>(world: World<M, N>, id: string, downMillis: number): void => {
+  const machine = world.seats.find((seat) => seat.id === id)?.node?.process?.machine
+  // A clone ends by itself.
+  for (const seat of world.seats.filter((one) => one.id === one.nodeId))
+    if (machine !== undefined && seat.node?.process?.machine === machine) restart(world, seat.id, downMillis)
+  machine?.clear()
+}
+
 /** What the store sends. */
 const answersOf = <M, N extends Contender<M>>(world: World<M, N>): ReadonlyArray<readonly [string, string]> =>
   world.members.map((id) => [storeId, id])
@@ -82,6 +99,8 @@ export const scenarios: ReadonlyArray<Scenario> = [
   scripted("one-way a->b 60 s", (world) => cutBetween(world, [["a", "b"]], 60_000)),
   scripted("a isolated 30 s", (world) => cutBetween(world, bothWays(["a"], allBut(world, "a")), 30_000)),
   scripted("a crashes, back after 30 s", (world) => restart(world, "a", 30_000)),
+  { ...scripted("a is killed beside the others", (world) => kill(world, "a", 30_000)), machines: 1 },
+  scripted("a is killed, back after 0.5 s", (world) => kill(world, "a", 500)),
   // So short that only some nodes count it dead. A pause first puts their heartbeats out of step.
   scripted("a crashes, back after 3 s", (world) => {
     for (const id of allBut(world, "a", storeId)) world.pause(id, world.random.between(1000, 2000))
@@ -134,8 +153,8 @@ export const scenarios: ReadonlyArray<Scenario> = [
 ]
 
 /**
- * Random faults every few seconds, several at once: cuts, pauses, crashes, clones, handovers, slow disks, and bursts of
- * loss, delay and duplicates.
+ * Random faults every few seconds, several at once: cuts, pauses, crashes of processes and machines, clones, handovers,
+ * slow disks, and bursts of loss, delay and duplicates.
  */
 const chaos = <M, N extends Contender<M>>(world: World<M, N>): void => {
   startAll(world, 2000)
@@ -162,6 +181,12 @@ const chaos = <M, N extends Contender<M>>(world: World<M, N>): void => {
       })
     },
     () => restart(world, somewhere(), world.random.between(10, 15_000)),
+    () => {
+      const leader = world.members.find((id) => world.seats.find((seat) => seat.id === id)?.node?.leadsUntil())
+      const victim = (world.random.chance(0.7) ? leader : undefined) ?? world.random.pick(world.members)
+      const strike = world.random.chance(0.9) ? kill : losePower
+      strike(world, victim, world.random.between(10, world.random.pick([1000, 5000])))
+    },
     () => cloneFor(world, world.random.pick(world.members), world.random.between(500, 40_000)),
     () => {
       const loss = world.random.between(0, 0.3)

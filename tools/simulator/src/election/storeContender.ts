@@ -7,12 +7,14 @@ import {
   type ContenderTiming,
   dueAtMillis,
   holderName,
-  type LeaseAnswer
+  type LeaseAnswer,
+  proofOf
 } from "@coterie/election/-/src/strategies/lease/core/leaseContenderState.ts"
 
 import type { NodeContext } from "../World.ts"
 import type { Contender } from "./Contender.ts"
 import type { LeaseRecord, LeaseRequest } from "./leaseRecord.ts"
+import type { MachineProcess } from "./Machines.ts"
 
 /** The store's place in the world. */
 export const storeId = "store"
@@ -34,6 +36,8 @@ export interface StoreContenderOptions {
   readonly told?: (effect: ContenderEffect) => void
   /** Changes the state after each event, to leave a rule out. */
   readonly amend?: (state: ContenderState, nowMillis: number) => ContenderState
+  /** Without it, the contender neither offers nor uses proofs of death. */
+  readonly process?: MachineProcess
 }
 
 /** A contender for the lease. */
@@ -42,20 +46,27 @@ export class StoreContender implements Contender<StoreMessage> {
   readonly #stopMillisMax: number
   readonly #told: StoreContenderOptions["told"]
   readonly #amend: StoreContenderOptions["amend"]
+  readonly process: MachineProcess | undefined
   #state: ContenderState
+  #heldSinceMillis: number | undefined
+  /** The last holder whose death the core was told of. */
+  #mourned: string | undefined
   /** Which alarm counts: timers of a world cannot be taken back. */
   #alarm = 0
 
   constructor(
     context: NodeContext<StoreMessage>,
     nowMillis: number,
-    { amend, stopMillisMax, timing, told }: StoreContenderOptions
+    { amend, process, stopMillisMax, timing, told }: StoreContenderOptions
   ) {
     this.#context = context
     this.#stopMillisMax = stopMillisMax
     this.#told = told
     this.#amend = amend
-    const holder = holderName(context.id, Math.floor(context.random.between(0, 2 ** 53)).toString(36))
+    this.process = process
+    process?.watch(() => context.after(1, "death"))
+    const run = Math.floor(context.random.between(0, 2 ** 53)).toString(36)
+    const holder = holderName(context.id, run, process?.proof)
     this.#state = startContender({ node: context.id, holder, timing, nowMillis, keepsReleased: true })
     context.after(0, "alarm 0")
   }
@@ -76,11 +87,14 @@ export class StoreContender implements Contender<StoreMessage> {
 
   receive(nowMillis: number, _from: string, message: StoreMessage): void {
     // A connection does not outlive its process: an answer to an earlier run reaches nobody.
-    if (message.kind === "answer" && message.holder === this.#state.holder)
-      this.#apply({ _tag: "Answered", id: message.id, answer: message.answer, ...this.#moment(nowMillis) })
+    if (message.kind !== "answer" || message.holder !== this.#state.holder) return
+    this.#apply({ _tag: "Answered", id: message.id, answer: message.answer, ...this.#moment(nowMillis) })
+    if (this.#state.role._tag === "Holding" && message.answer._tag !== "Unknown") this.process?.renew()
+    this.#lookForDeath(nowMillis)
   }
 
   timer(nowMillis: number, name: string): void {
+    if (name === "death") return this.#lookForDeath(nowMillis)
     const [kind, text] = name.split(" ")
     const number = Number(text)
     const moment = this.#moment(nowMillis)
@@ -107,6 +121,15 @@ export class StoreContender implements Contender<StoreMessage> {
     )
   }
 
+  #lookForDeath(nowMillis: number): void {
+    const holder = this.#state.sighting?.lease?.holder
+    if (holder === undefined || holder === this.#mourned || holder === this.#state.holder) return
+    const death = this.process?.deaths().find(({ proof }) => proof === proofOf(holder))
+    if (death === undefined) return
+    this.#mourned = holder
+    this.#apply({ _tag: "Died", holder, death, ...this.#moment(nowMillis) })
+  }
+
   #moment(nowMillis: number) {
     return { nowMillis, random: this.#context.random.next() }
   }
@@ -115,6 +138,8 @@ export class StoreContender implements Contender<StoreMessage> {
     const [stepped, effects] = stepContender(this.#state, event)
     const state = this.#amend?.(stepped, event.nowMillis) ?? stepped
     this.#state = state
+    this.#heldSinceMillis = state.role._tag === "Holding" ? (this.#heldSinceMillis ?? event.nowMillis) : undefined
+    this.process?.hold(event.nowMillis - (this.#heldSinceMillis ?? event.nowMillis))
     for (const effect of effects) this.#do(effect)
     const due = dueAtMillis(state, event.nowMillis)
     this.#alarm++

@@ -13,8 +13,9 @@ const faults: Readonly<Record<string, Fault>> = {
   stop: (victim) => victim.terminate(),
   crash: (victim) => victim.end("SIGKILL"),
   powerCut: (victim, millis, world) => {
-    victim.host.losePower(millis)
-    for (const process of neighboursOf(victim, world)) process.end("SIGKILL")
+    const hosts = world.hosts.filter(({ machine }) => machine === victim.host.machine)
+    for (const host of hosts) host.losePower(millis)
+    for (const process of world.alive) if (hosts.includes(process.host)) process.end("SIGKILL")
   },
   pause: (victim, millis) => victim.pause(millis),
   suspend: (victim, millis, world) => {

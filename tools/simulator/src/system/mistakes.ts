@@ -120,6 +120,13 @@ export const mistakes = {
     right: "if (state.highestEpoch === 0)",
     wrong: "if (true)"
   },
+  "false-proof": {
+    found: { workload: "lead", seed: 5, rule: "twoLeaders" },
+    file: "/deaths/virtualWitness.ts",
+    // Every socket file counts as refusing.
+    right: "machine.sockets.get(proof)?.listener !== undefined",
+    wrong: "false"
+  },
   "endless-listener": {
     found: { workload: "lead", seed: 5, rule: "leftBehind" },
     file: "/leadership/leaderHandle.ts",

@@ -140,6 +140,13 @@ describe("the leased quorum is quick", () => {
   })
 })
 
+describe("a leader that is killed beside the others", () => {
+  it.for(["leased", "lease"] as const)("is followed at once by %s", (strategy) => {
+    // In a store, a contender that loses the race to release reads again.
+    for (const gap of gaps("a is killed beside the others", 3, strategy)) assert.isAtMost(gap, 250)
+  })
+})
+
 const run = (seed: number): ElectionMeasure =>
   runElection({ strategy: "leased", scenario: named("chaos"), nodes: 3, seed })
 
@@ -188,6 +195,12 @@ describe("the simulator notices a broken rule", () => {
   })
 
   for (const strategy of ["leased", "lease"] as const) {
+    it(`${strategy} with a timeout as proof of death: two leaders`, () => {
+      const run = { strategy, scenario: { ...named("a paused 10 s"), machines: 1 }, nodes: 3, seed: 1 }
+      assert.strictEqual(runElection(run).dualMasterMillis, 0)
+      assert.isAbove(runElection({ ...run, trustsTimeouts: true }).dualMasterMillis, 0)
+    })
+
     it(`${strategy} by wall clocks that jump: two leaders`, () => {
       const scenario = byWallClock(named("wall clocks jump 1 h"))
       assert.isAbove(runElection({ strategy, scenario, nodes: 3, seed: 1 }).dualMasterMillis, 0)

@@ -13,6 +13,7 @@ export const drawPlace = (world: World, peersShare: number) => {
   const hasStore = !world.random.chance(peersShare)
   const count = world.random.pick(hasStore ? [1, 2, 3, 3, 4] : [3, 3, 3, 3, 5])
   const hosts = ["a", "b", "c", "d", "e"].slice(0, count).map((host) => world.addHost(host))
+  world.shareMachines(hosts)
   const peers = Object.fromEntries(hosts.map((host) => [host.name, `http://${host.address}:7070`]))
   let leader: Process | undefined
   const onLog = (process: Process) => (message: string) => {

@@ -16,8 +16,8 @@ export class Host {
   readonly name: string
   readonly address: string
   readonly disk = new Disk()
-  /** The files that prove the deaths of its processes. */
-  readonly machine = new VirtualMachine()
+  /** Proves the deaths of its processes. Hosts that share one are containers on the same hardware. */
+  machine = new VirtualMachine()
   zone: string | undefined
   /** Milliseconds on this machine in one true millisecond. */
   readonly clockRate: number

@@ -142,7 +142,7 @@ export class Process {
     this.isAlive = false
     this.#backlog = []
     for (const handle of this.handles) handle.abandon?.()
-    this.host.machine.kill(this.virtual)
+    this.virtual.machine.kill(this.virtual)
     this.#end(ending)
   }
 
