@@ -120,6 +120,11 @@ export class Election extends Context.Service<
      * kind.
      */
     readonly survivesRestarts?: boolean | undefined
+    /**
+     * Whether the election keeps all its state on this machine, as in a SQLite file or on the disk of the only voter.
+     * Undefined counts as false.
+     */
+    readonly isLocal?: boolean | undefined
     /** Where kinds of shards store their numbers. Without it, a wrong number is refused only while other processes run. */
     readonly shardCounts?: ShardCounts | undefined
     /** Lets shards start without a wait after all voters have stopped in order. Undefined on a node without a vote. */

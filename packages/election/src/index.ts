@@ -102,6 +102,7 @@ export {
   type Grants,
   LeaderLease,
   LeadershipLost,
+  type RunningGrants,
   type StopRecord
 } from "./leadership/LeaderLease.ts"
 export {

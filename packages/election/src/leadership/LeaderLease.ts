@@ -32,27 +32,32 @@ export interface EarlierGrants {
    * forgotten may then still be giving out leases. Undefined counts as false.
    */
   readonly mayBeRestored?: boolean | undefined
+  /** `RunningGrants.holders`, as the last leader that gave out leases has recorded it. Undefined if that is not certain. */
+  readonly holders?: string | undefined
+}
+
+/** What a leader records of the leases that it and earlier leaders have given out. */
+export interface RunningGrants {
+  readonly smallTerm: number
+  /** How long all running leases may last. */
+  readonly lasting: Duration.Duration
+  /** A text that names all that may hold one, in ASCII. Undefined if that is unknown. A long text counts as unknown. */
+  readonly holders?: string | undefined
 }
 
 /** For a leader that gives out leases of its own, which may outlast its term, as a coordinator of shards does. */
 export interface Grants {
   /** Read it before you allocate a `smallTerm`. */
   readonly earlier: Effect.Effect<EarlierGrants, LeadershipLost>
-  /** Tells later leaders how long all running leases may last. Returns once every later leader will know. */
-  record(smallTerm: number, lasting: Duration.Duration): Effect.Effect<void, LeadershipLost>
+  /** Returns once every later leader will know. Call it before the first lease of a term, and one call at a time. */
+  record(running: RunningGrants): Effect.Effect<void, LeadershipLost>
 }
 
-/**
- * What a process that has stopped in order tells the next process of its node: it holds no lease of a leader, and only
- * the named nodes may hold one because of it.
- */
+/** The runs on this node that have stopped in order, and so hold no lease of a leader. It outlasts the process. */
 export interface StopRecord {
-  /** Reads the record of the previous process, and erases it. Undefined if there is none. */
-  readonly take: Effect.Effect<ReadonlyArray<string> | undefined>
-  /** The nodes that may have led with a vote of this process. */
-  readonly voters: Effect.Effect<ReadonlyArray<string>>
-  /** Stores the record, with `voters` added. A failure is ignored. */
-  leave(nodes: ReadonlyArray<string>): Effect.Effect<void>
+  readonly read: Effect.Effect<ReadonlyArray<string>>
+  /** Replaces the list. A failure is ignored. */
+  write(runs: ReadonlyArray<string>): Effect.Effect<void>
 }
 
 /** A lease covers one period of this node's leadership. */

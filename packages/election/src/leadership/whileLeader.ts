@@ -12,7 +12,7 @@ import { Duration, Effect, Latch, Option, type Scope, Stream } from "effect"
 
 import type { Leadership } from "../Election.ts"
 import type { ListedVoters } from "./ChangingVoters.ts"
-import { type EarlierGrants, LeaderLease, LeadershipLost } from "./LeaderLease.ts"
+import { type EarlierGrants, LeaderLease, LeadershipLost, type RunningGrants } from "./LeaderLease.ts"
 import { retryDelay, untilKnown } from "./untilKnown.ts"
 
 /** Runs the leader's work of one node. */
@@ -43,7 +43,7 @@ export interface LeaderWorkOptions {
   /** One try at each operation of `LeaderLease.grants`, likewise. Default: there is no such record. */
   readonly grants?: {
     earlier(term: number): Effect.Effect<EarlierGrants | undefined>
-    record(term: number, smallTerm: number, lasting: Duration.Duration): Effect.Effect<true | undefined>
+    record(term: number, running: RunningGrants): Effect.Effect<true | undefined>
   }
   /** `LeaderLease.overlap` as of now. Default undefined. */
   readonly overlap?: Effect.Effect<Duration.Duration>
@@ -160,7 +160,7 @@ const makeLeaseOf = (
       smallTermAbove: smallTermAbove && ((floor) => untilKnown(Effect.andThen(check, smallTermAbove(term, floor)))),
       grants: grants && {
         earlier: untilKnown(Effect.andThen(check, grants.earlier(term))),
-        record: (...recorded) => Effect.asVoid(untilKnown(Effect.andThen(check, grants.record(term, ...recorded))))
+        record: (running) => Effect.asVoid(untilKnown(Effect.andThen(check, grants.record(term, running))))
       },
       overlap: yield* overlap ?? Effect.undefined,
       voters: voters?.(term),

@@ -16,6 +16,8 @@ export const makeCluster = (settings: Partial<SpaceSettings> = {}, planner = pla
   const space = { name: "rooms", shards: 12, ...settings }
   const hosts = new Map<string, ReturnType<typeof startHost>>()
   const effects: Array<HostEffect & { readonly node: string }> = []
+  /** Keeps the record of hosts. */
+  const store: { isDown: boolean; hosts?: string | undefined } = { isDown: false }
   let nowMillis = 0
   let bytesMax = 0
   let coordinator = startCoordinator({ term: 1, timing, earlierMillis: 0 }, nowMillis)
@@ -30,6 +32,10 @@ export const makeCluster = (settings: Partial<SpaceSettings> = {}, planner = pla
     for (const effect of stepCoordinator(coordinator, event, nowMillis)) {
       if (effect._tag === "Ask") tell(effect.to, { _tag: "Asked", from: "leader", ask: overWire(effect.ask) })
       if (effect._tag === "Answer") answer = effect.answer
+      if (effect._tag === "Record" && !store.isDown) {
+        store.hosts = effect.hosts
+        coordinate({ _tag: "Recorded" })
+      }
       if (effect._tag === "Plan") {
         coordinate({ _tag: "Planned", space: effect.space, plan: planner(effect.snapshot) })
       }
@@ -58,6 +64,7 @@ export const makeCluster = (settings: Partial<SpaceSettings> = {}, planner = pla
     hosts,
     effects,
     held,
+    store,
     tell,
     coordinate,
     get bytesMax() {
@@ -79,8 +86,8 @@ export const makeCluster = (settings: Partial<SpaceSettings> = {}, planner = pla
     decide: (decisions: Partial<ShardDecisions>) =>
       coordinate({ _tag: "Decided", decisions: { drained: [], pins: [], paused: false, ...decisions } }),
     /** Another process leads from now on. */
-    replaceCoordinator(term: number): void {
-      coordinator = startCoordinator({ term, timing, earlierMillis: timing.waitMillis }, nowMillis)
+    replaceCoordinator(term: number, earlierHosts?: string, earlierMillis = timing.waitMillis): void {
+      coordinator = startCoordinator({ term, timing, earlierMillis, earlierHosts }, nowMillis)
       coordinate({ _tag: "Members", members: members() })
     },
     pass(millis: number): void {

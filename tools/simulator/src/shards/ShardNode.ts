@@ -285,6 +285,8 @@ export class ShardNode implements Contender<ShardMessage> {
       if (effect._tag === "Plan") {
         const plan = planShards(effect.snapshot, { maxMoves: Number.POSITIVE_INFINITY })
         this.#stepCoordinator({ _tag: "Planned", space: effect.space, plan }, nowMillis)
+      } else if (effect._tag === "Record") {
+        this.#stepCoordinator({ _tag: "Recorded" }, nowMillis)
       } else if (effect._tag === "Outranked") {
         this.#outranked(effect.term, nowMillis)
       } else if (effect._tag === "Answer" || effect._tag === "Ask") {

@@ -133,6 +133,19 @@ export const mistakes = {
     right: "duration: handOver,",
     wrong: "duration: Infinity,"
   },
+  "false-proof-of-a-host": {
+    found: { workload: "shards", seed: 1, rule: "twoOwners" },
+    file: "/coordinator/core/endedRuns.ts",
+    // The proof of one death counts for every host.
+    right: "deaths.get(host.proof)",
+    wrong: "ended.deaths.at(0)"
+  },
+  "host-left-out-of-record": {
+    found: { workload: "shards", seed: 1, rule: "twoOwners" },
+    file: "/coordinator/core/hostRecord.ts",
+    right: "hosts: text }",
+    wrong: 'hosts: text?.split(" ").slice(0, -1).join(" ") }'
+  },
   "suspension-not-counted": {
     found: { workload: "shards", seed: 5, rule: "twoOwners" },
     file: "/shards/host/hostShards.ts",

@@ -92,8 +92,7 @@ const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.T
             ? { ...earlier, smallTerm: smallTermsAbove, isComplete: false }
             : earlier
         ),
-      record: (epoch, smallTerm, lasting) =>
-        recordGrants(store, options.name, { holder, epoch }, { smallTerm, lasting })
+      record: (epoch, running) => recordGrants(store, options.name, { holder, epoch }, running)
     },
     overlap: timeOf(overlapLeftMillis),
     // Where writes may be lost, a lease that looks unchanged may have had another holder.
@@ -130,6 +129,7 @@ const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.T
     termsFence: true,
     failOver: failOverOf(timing),
     survivesRestarts: store.survivesRestarts ?? false,
+    isLocal: store.system === "sqlite",
     shardCounts: storedCounts(given, { ...options, holder, whileLeader: work.whileLeader }),
     standAside,
     changes,

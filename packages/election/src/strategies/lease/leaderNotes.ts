@@ -1,14 +1,15 @@
 /**
- * Two notes beside the lease, for leaders that give out leases of their own. Only the holder of the lease changes
+ * Three notes beside the lease, for leaders that give out leases of their own. Only the holder of the lease changes
  * notes, and each function makes one try: undefined means that the store has not confirmed it.
  *
  * `leaders` has the last small term, for tokens that have no room for an epoch. `grants` says how long the leases that
- * were given out up to that small term may last. If they have all ended, it also has the time of day.
+ * were given out up to that small term may last. If they have all ended, it also has the time of day. `holders` names
+ * who may hold them, and counts only if it has that small term too.
  */
 import { Clock, Duration, Effect } from "effect"
 
 import { clockTerm } from "../../leadership/core/clockTerm.ts"
-import type { EarlierGrants } from "../../leadership/LeaderLease.ts"
+import type { EarlierGrants, RunningGrants } from "../../leadership/LeaderLease.ts"
 import type { Holder, LeaseNote, LeaseStore } from "../../stores/LeaseStore.ts"
 
 type Store = LeaseStore["Service"]
@@ -39,32 +40,49 @@ export const readGrants = Effect.fnUntraced(function* (
   name: string,
   trustedMillis: number
 ) {
-  const [leaders, grants] = yield* Effect.all([notes.read(name, "leaders"), notes.read(name, "grants")], {
-    concurrency: 2
-  })
+  const [leaders, grants, named] = yield* Effect.forEach(
+    ["leaders", "grants", "holders"],
+    (note) => notes.read(name, note),
+    { concurrency: "unbounded" }
+  )
   const smallTerm = smallTermIn(leaders)
   const [, recordedTerm = "0", millis, endedAt] =
     /^(\d{1,15}) (\d{1,15})(?: (\d{1,15}))?$/.exec(grants?.text ?? "") ?? []
   const isRecent = endedAt !== undefined && Math.abs((yield* Clock.currentTimeMillis) - Number(endedAt)) < trustedMillis
   const mayBeRestored = millis === "0" && !isRecent && system !== "sqlite"
+  const isComplete = Number(recordedTerm) === smallTerm && mayLoseWrites !== true && !mayBeRestored
+  const [, namedTerm, holders] = /^(\d{1,15}) (.*)$/.exec(named?.text ?? "") ?? []
+  // A backup may name no holder either, and nobody would be there to contradict it.
+  const isNamed = isComplete && Number(namedTerm) === smallTerm && (holders !== "" || system === "sqlite")
   return {
     smallTerm,
     lasting: Duration.millis(Number(millis ?? 0)),
-    isComplete: Number(recordedTerm) === smallTerm && mayLoseWrites !== true && !mayBeRestored,
-    mayBeRestored
+    isComplete,
+    mayBeRestored,
+    holders: isNamed ? holders : undefined
   } satisfies EarlierGrants
 }, orUndefined)
 
+/** A note has at most 32768 bytes. */
+const holdersLengthMax = 32_000
+
+/** Writes only what differs from the store, so it is cheap to repeat. */
 export const recordGrants = Effect.fnUntraced(function* (
-  { notes }: Store,
+  { mayLoseWrites, notes }: Store,
   name: string,
   by: Holder,
-  { lasting, smallTerm }: { readonly smallTerm: number; readonly lasting: Duration.Duration }
+  { holders, lasting, smallTerm }: RunningGrants
 ) {
-  const from = (yield* notes.read(name, "grants"))?.version ?? 0
+  const keep = Effect.fnUntraced(function* (note: string, text: string) {
+    const stored = yield* notes.read(name, note)
+    return stored?.text === text || (yield* notes.write(name, note, { by, from: stored?.version ?? 0, text }))
+  })
   // 2.0 cannot read a third field, and then waits for one lease of its own. So a record of running leases has none.
-  const text = Duration.isZero(lasting)
-    ? `${smallTerm} 0 ${Math.floor(yield* Clock.currentTimeMillis)}`
-    : `${smallTerm} ${Math.ceil(Duration.toMillis(lasting))}`
-  return (yield* notes.write(name, "grants", { by, from, text })) || undefined
+  if (Duration.isZero(lasting))
+    return (yield* keep("grants", `${smallTerm} 0 ${Math.floor(yield* Clock.currentTimeMillis)}`)) || undefined
+  const isNamed = holders !== undefined && holders.length <= holdersLengthMax
+  const isKept =
+    (yield* keep("grants", `${smallTerm} ${Math.ceil(Duration.toMillis(lasting))}`)) &&
+    (mayLoseWrites === true || (yield* keep("holders", isNamed ? `${smallTerm} ${holders}` : `${smallTerm}`)))
+  return isKept || undefined
 }, orUndefined)

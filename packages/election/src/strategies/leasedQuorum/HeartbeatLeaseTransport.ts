@@ -11,6 +11,7 @@ import { deathCall, ProofName, reportDeaths } from "../../leadership/deathNotice
 import type { LeaseMessage } from "./core/leaseMessages.ts"
 import { countDropped } from "./leaseMetrics.ts"
 import { type LeaseHandlers, LeaseTransport } from "./LeaseTransport.ts"
+import { StoredHolders } from "./PromiseStore.ts"
 
 /** The limit on received epochs, so that a faulty peer cannot push this node's epoch beyond the safe integers. */
 const epochMax = 2 ** 52
@@ -36,6 +37,7 @@ const claiming = {
   claim: Schema.optionalKey(GrantReport)
 }
 const lastingMillis = Schema.optionalKey(millis.check(Schema.isGreaterThanOrEqualTo(0)))
+const holders = Schema.optionalKey(Schema.NullOr(StoredHolders))
 const refusals = ["booting", "held", "stale", "reserved", "deferred", "closed", "config"] as const
 const Messages = Schema.Array(
   Schema.Union([
@@ -50,6 +52,7 @@ const Messages = Schema.Array(
       isSitting: Schema.optionalKey(Schema.Boolean),
       lastingMillis,
       proof: Schema.optionalKey(ProofName),
+      holders,
       ...claiming
     }),
     Schema.TaggedStruct("Answer", {
@@ -73,6 +76,7 @@ const Messages = Schema.Array(
       lastVote: Schema.optionalKey(Schema.Union([Schema.Literal(""), ElectionConfig])),
       earlierLeaseMillis: Schema.optionalKey(millis),
       lastingMillis,
+      holders,
       waitsFor: Schema.optionalKey(NodeId),
       rival: Schema.optionalKey(run),
       rivalMillis: Schema.optionalKey(millis.check(Schema.isGreaterThanOrEqualTo(0)))

@@ -19,12 +19,13 @@ import { Election, TransferRefused } from "../../Election.ts"
 import { ChangingVoters, type ListedVoters } from "../../leadership/ChangingVoters.ts"
 import { inSeconds } from "../../leadership/core/clockTerm.ts"
 import { keepPolling } from "../../leadership/keepPolling.ts"
-import type { EarlierGrants } from "../../leadership/LeaderLease.ts"
+import type { EarlierGrants, RunningGrants } from "../../leadership/LeaderLease.ts"
 import { makeLeadershipNews } from "../../leadership/leadershipNews.ts"
 import { preferWorkers } from "../../leadership/preferWorkers.ts"
 import { stepDownAtClose, mustLead, uninterrupted } from "../../leadership/resign.ts"
 import { makeLeaderWork } from "../../leadership/whileLeader.ts"
 import { voteOrFollow } from "../followed/voteOrFollow.ts"
+import { areHoldersStored, earlierHolders } from "./core/holderRecord.ts"
 import { transferRefusal } from "./core/leasedQuorumHindrance.ts"
 import { explainLeasedQuorum } from "./core/leasedQuorumReasons.ts"
 import {
@@ -84,22 +85,26 @@ const handlersOf = (node: Node, isClosing: () => boolean): LeaseHandlers => ({
   onDeath: (proof) => node.offer({ _tag: "Died", proof })
 })
 
-/** A voter may have missed the last record, so only the absence of any record is certain. */
-const readLasting = (node: Node, term: number) =>
-  Effect.map(
-    node.query(earlierLasting(term)),
-    (earlier) =>
+/** A voter may have missed the last `lastingMillis`, so only the absence of any record is certain. */
+const readGrants = (node: Node, term: number) =>
+  node.query((state): EarlierGrants | undefined => {
+    const earlier = earlierLasting(term)(state)
+    return (
       earlier && {
         smallTerm: earlier.isNone ? 0 : undefined,
         lasting: Duration.millis(earlier.millis),
-        isComplete: earlier.isNone
+        isComplete: earlier.isNone,
+        holders: earlierHolders(state, term)
       }
-  )
+    )
+  })
 
-/** Waits until a quorum has stored the number, or the term is over. To the voters, 0 would mean that no lease ever was. */
-const recordLasting = Effect.fnUntraced(function* (node: Node, term: number, lastingMillis: number) {
-  if (lastingMillis > 0) yield* node.apply({ _tag: "Grants", lastingMillis })
-  const isStored = (state: LeasedQuorumState) => lastingMillis === 0 || isLastingStored(state, term, lastingMillis)
+/** Waits until a quorum has stored the record, or the term is over. */
+const recordGrants = Effect.fnUntraced(function* (node: Node, term: number, { holders, lasting }: RunningGrants) {
+  const lastingMillis = Duration.toMillis(lasting)
+  yield* node.apply({ _tag: "Grants", lastingMillis, holders })
+  const isStored = (state: LeasedQuorumState) =>
+    isLastingStored(state, term, lastingMillis) && areHoldersStored(state, term)
   yield* node.until((state) => isStored(state) || state.role._tag !== "Holder" || state.role.epoch !== term)
   return (yield* node.query(isStored)) || undefined
 })
@@ -148,9 +153,8 @@ const vote = Effect.fnUntraced(function* (options: typeof LeasedQuorumOptions.Ty
     continues: (term): Effect.Effect<number | undefined> => node.query(continuedEpoch(term)),
     smallTerm: (term) => Effect.succeed(inSeconds(term)),
     grants: {
-      earlier: (term): Effect.Effect<EarlierGrants | undefined> => readLasting(node, term),
-      record: (term, _, lasting): Effect.Effect<true | undefined> =>
-        recordLasting(node, term, Duration.toMillis(lasting))
+      earlier: (term): Effect.Effect<EarlierGrants | undefined> => readGrants(node, term),
+      record: (term, running): Effect.Effect<true | undefined> => recordGrants(node, term, running)
     },
     voters: (term): ListedVoters | undefined => node.votersOf(term)
   })
@@ -183,6 +187,7 @@ const vote = Effect.fnUntraced(function* (options: typeof LeasedQuorumOptions.Ty
     termsFence: true,
     failOver: failOverOf(options, transport),
     survivesRestarts: store.survivesRestarts ?? false,
+    isLocal: (yield* node.query(({ members }) => members.length)) === 1,
     stopRecord,
     untilVoted: node.until(({ acceptor }) => acceptor.promised > 0),
     changes,

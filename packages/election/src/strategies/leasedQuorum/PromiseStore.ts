@@ -54,6 +54,12 @@ export class PromiseStore extends Context.Service<
 
 export const PromisedEpoch = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0))
 
+export const StoredHolders = Schema.Struct({
+  epoch: PromisedEpoch,
+  number: Schema.Natural,
+  text: Schema.optionalKey(Schema.String)
+})
+
 export const StoredSettings = Schema.Struct({
   voters: Schema.Array(Schema.String),
   leaseMillis: Schema.Finite,
@@ -62,5 +68,6 @@ export const StoredSettings = Schema.Struct({
   waitMillis: Schema.optional(Schema.Finite),
   proof: Schema.optional(Schema.String),
   hasReleased: Schema.optional(Schema.Boolean),
-  stoppedAmong: Schema.optional(Schema.Array(Schema.String))
+  holders: Schema.optional(StoredHolders),
+  stoppedRuns: Schema.optional(Schema.Array(Schema.String))
 })

@@ -75,6 +75,9 @@ const forwardTo = (role: SubscriptionRef.SubscriptionRef<Role>): Election["Servi
     get survivesRestarts() {
       return now().survivesRestarts
     },
+    get isLocal() {
+      return now().isLocal
+    },
     get stopRecord() {
       return now().stopRecord
     },

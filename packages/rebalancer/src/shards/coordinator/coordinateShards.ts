@@ -15,17 +15,20 @@ import { makePlanner, Planner } from "../../Planner.ts"
 import type { Plan } from "../../planner/core/model/plan.ts"
 import type { ClusterSnapshot } from "../../planner/core/model/snapshot.ts"
 import { planShards } from "../../planner/core/planShards.ts"
-import type { Answer, Ask, Renewal } from "../core/messages.ts"
+import type { Answer, Ask, EndedRuns, Renewal } from "../core/messages.ts"
 import { countDropped } from "../model/shardMessages.ts"
 import { coordinatorDeadlineMillis, mayResign, startCoordinator, stepCoordinator } from "./core/coordinator.ts"
 import type { CoordinatorEffect, CoordinatorEvent, CoordinatorState, ShardTiming } from "./core/coordinatorState.ts"
 import { haveAllLeasesEnded } from "./core/freeShards.ts"
+import { recordText } from "./core/hostRecord.ts"
 import { reportOwners } from "./ownerMetrics.ts"
-import { type HaveAllStopped, takeTerms, type Term } from "./takeTerms.ts"
+import { takeTerms, type Term } from "./takeTerms.ts"
 
 export interface ShardCoordinator {
   /** Answers a renewal; undefined while this node does not lead. */
   readonly renew: (from: NodeId, renewal: Renewal) => Effect.Effect<Answer | undefined>
+  /** Takes a witness's report; false while this node does not lead. */
+  readonly noteEnded: (ended: EndedRuns) => Effect.Effect<boolean>
   /**
    * Returns once this node can stop without leaving a shard to wait for the next coordinator. Returns immediately if
    * this node does not lead.
@@ -40,6 +43,8 @@ interface Leadership {
   readonly lease: LeaderLease["Service"]
   readonly state: CoordinatorState
   readonly plan: PlanSpace
+  /** Stores the record of hosts, and then tells the core. It does not wait for that. */
+  readonly record: (hosts: string | undefined) => Effect.Effect<unknown>
   /** Completes with the term of a host that still obeys a coordinator which the election has forgotten. */
   readonly outranked: Deferred.Deferred<number>
 }
@@ -50,7 +55,6 @@ interface Leadership {
  */
 export const coordinateShards = Effect.fnUntraced(function* (
   timing: ShardTiming,
-  haveAllStopped: HaveAllStopped,
   requestRenewal: (node: NodeId, ask: Ask) => Effect.Effect<void>
 ) {
   const watch = yield* watchCluster
@@ -59,13 +63,12 @@ export const coordinateShards = Effect.fnUntraced(function* (
   /** The latest leadership of this node. A leadership that continues it keeps its state. */
   let latest: Leadership | undefined
   let isLeading = false
-  /** The record says that no lease is running, so none may be given out, although the leadership has not ended yet. */
-  let isReleased = false
+  const coordinates = (): boolean => isLeading
   const reporting = yield* reportOwners(() => (isLeading ? latest?.state : undefined))
 
   const perform = (
     effect: CoordinatorEffect,
-    { lease, outranked, plan, state }: Leadership
+    { lease, outranked, plan, record, state }: Leadership
   ): Effect.Effect<unknown> => {
     switch (effect._tag) {
       case "Answer":
@@ -83,6 +86,8 @@ export const coordinateShards = Effect.fnUntraced(function* (
           ),
           Effect.forkIn(scope)
         )
+      case "Record":
+        return record(effect.hosts)
       case "Outranked":
         return Deferred.succeed(outranked, effect.term)
       case "Probation":
@@ -107,25 +112,30 @@ export const coordinateShards = Effect.fnUntraced(function* (
     perform: (effect) => (latest === undefined ? Effect.void : perform(effect, latest))
   })
 
-  const coordinate = Effect.fnUntraced(function* ({ lease, recordRelease, ...taken }: Term) {
+  const coordinate = Effect.fnUntraced(function* ({ lease, recordEnd, recordHosts, ...taken }: Term) {
     const known = latest !== undefined && isContinuedBy(latest, lease) ? latest.state : undefined
     const state = known ?? startCoordinator({ ...taken, id: yield* drawId, timing }, yield* nowMillis)
     const outranked = yield* Deferred.make<number>()
-    latest = { lease, state, outranked, plan: yield* makeSpacePlanner }
+    const plan = yield* makeSpacePlanner
+    const writes = yield* Scope.fork(yield* Effect.scope)
+    const record = (hosts: string | undefined) =>
+      Effect.forkIn(Effect.andThen(recordHosts(hosts), driver.apply({ _tag: "Recorded" })), writes)
+    latest = { lease, state, outranked, plan, record }
     if (known !== undefined) yield* driver.apply({ _tag: "TermRose", term: taken.term })
     isLeading = true
-    isReleased = false
     yield* Effect.addFinalizer(
       Effect.fnUntraced(function* () {
         reporting(void (isLeading = false))
         const now = yield* nowMillis
-        isReleased = !Deferred.isDoneUnsafe(outranked) && haveAllLeasesEnded(state, now)
-        if (isReleased) yield* recordRelease
+        // An outranked coordinator knows that its record is incomplete.
+        yield* Deferred.isDoneUnsafe(outranked)
+          ? recordEnd({ hosts: undefined, haveAllEnded: false })
+          : recordEnd({ hosts: recordText(state, now), haveAllEnded: haveAllLeasesEnded(state, now) })
       })
     )
     return yield* Effect.raceFirst(Deferred.await(outranked), watch(driver.apply))
   })
-  yield* Effect.forkScoped(takeTerms(timing.leaseMillis, haveAllStopped, coordinate))
+  yield* Effect.forkScoped(takeTerms(timing.leaseMillis, coordinate))
 
   return {
     renew: Effect.fnUntraced(function* (from, renewal) {
@@ -134,8 +144,13 @@ export const coordinateShards = Effect.fnUntraced(function* (
       if (!isLeading) return undefined
       const effects = yield* driver.apply({ _tag: "Renewed", from, renewal })
       const decided = effects.find(({ _tag }) => _tag === "Answer")
-      return decided?._tag === "Answer" && (yield* isLeaseValid(lease)) && !isReleased ? decided.answer : undefined
+      // The last record of a term is made while its lease is still valid, and must cover every response.
+      return decided?._tag === "Answer" && (yield* isLeaseValid(lease)) && coordinates() ? decided.answer : undefined
     }),
+    noteEnded: (ended) =>
+      Effect.suspend(() =>
+        isLeading ? Effect.as(driver.apply({ _tag: "Ended", ended }), true) : Effect.succeed(false)
+      ),
     mayStop: driver.until(() => !isLeading || latest === undefined || mayResign(latest.state)),
     read: (select) => Effect.map(nowMillis, (now) => (isLeading && latest ? select(latest.state, now) : undefined))
   } satisfies ShardCoordinator

@@ -6,26 +6,30 @@
  * that is over.
  *
  * A coordinator records how long its leases last before it gives one out, and its successor waits for that long. So a
- * deploy may shorten the lease, and nobody waits for a prompt restart after an orderly stop.
+ * deploy may shorten the lease, and nobody waits for a prompt restart after an orderly stop. The record also names the
+ * hosts (`core/hostRecord.ts`). A successor trusts those names only if nothing suggests that the election has forgotten
+ * a coordinator.
  */
 import { type EarlierGrants, Election, LeaderLease, LeadershipLost } from "@coterie/election"
 import { leaseClock } from "@coterie/election/internal/driveCore"
 import { onAnyLeader } from "@coterie/election/internal/preferWorkers"
 import { closingTimeout } from "@coterie/membership/internal/closingTimeout"
 import { keepRunning } from "@coterie/membership/internal/keepRunning"
-import { Duration, Effect, Schema, type Scope } from "effect"
+import { Duration, Effect, Schema, type Scope, Semaphore } from "effect"
 
 import type { CoordinatorOptions } from "./core/coordinatorState.ts"
 
 /** A term in which this node coordinates. */
-export interface Term extends Pick<CoordinatorOptions, "term" | "earlierMillis" | "recordedTerm" | "vacancyMillis"> {
+export interface Term extends Omit<CoordinatorOptions, "id" | "timing"> {
   readonly lease: LeaderLease["Service"]
-  /** Tells the next coordinator that every lease has ended, so that it need not wait. */
-  readonly recordRelease: Effect.Effect<void>
+  /** Replaces the record of hosts. Returns once every later coordinator will know, and never if the term ends first. */
+  readonly recordHosts: (hosts: string | undefined) => Effect.Effect<void>
+  /** The last record of this term. If every lease has ended, the next coordinator need not wait. */
+  readonly recordEnd: (end: {
+    readonly hosts: string | undefined
+    readonly haveAllEnded: boolean
+  }) => Effect.Effect<void>
 }
-
-/** Whether the hosts themselves show that every earlier lease has ended. */
-export type HaveAllStopped = (lease: LeaderLease["Service"]) => Effect.Effect<boolean>
 
 /**
  * Runs `coordinate` whenever this node leads, with leases that last `leaseMillis`. When `coordinate` returns the term
@@ -33,7 +37,6 @@ export type HaveAllStopped = (lease: LeaderLease["Service"]) => Effect.Effect<bo
  */
 export const takeTerms = Effect.fnUntraced(function* (
   leaseMillis: number,
-  haveAllStopped: HaveAllStopped,
   coordinate: (term: Term) => Effect.Effect<number, never, Scope.Scope>
 ) {
   const election = yield* Election
@@ -57,23 +60,26 @@ export const takeTerms = Effect.fnUntraced(function* (
       yield* Effect.logWarning(forgotten, { highest, waitMillis: Math.ceil(Duration.toMillis(overlap)) })
     for (let isOutranked = false; ;) {
       const earlier = yield* lease.grants?.earlier ?? Effect.succeed(unknownGrants)
-      const isComplete =
-        earlier.isComplete && !isOutranked && election.survivesRestarts === true && highest <= (earlier.smallTerm ?? 0)
+      const isRemembered =
+        !isOutranked && election.survivesRestarts === true && highest <= (earlier.smallTerm ?? Infinity)
+      const isComplete = earlier.isComplete && isRemembered
       const unknownMillis = leaseMillis + (earlier.mayBeRestored === true ? failOverMillis : 0)
-      const earlierMillis = (yield* haveAllStopped(lease))
-        ? 0
-        : Math.max(Duration.toMillis(earlier.lasting), isComplete ? 0 : unknownMillis)
+      const hosts = isRemembered && Duration.isZero(overlap) ? earlier.holders : undefined
+      const earlierMillis =
+        hosts === "" ? 0 : Math.max(Duration.toMillis(earlier.lasting), isComplete ? 0 : unknownMillis)
+      const earlierHosts = earlierMillis === 0 ? "" : hosts
       const recordedTerm = earlier.smallTerm === undefined ? undefined : Math.max(earlier.smallTerm, highest)
       const term = yield* drawTerm(lease, highest)
       highest = term
-      const record = (millis: number) => lease.grants?.record(term, Duration.millis(millis)) ?? Effect.void
-      yield* record(Math.max(earlierMillis, leaseMillis))
+      const record = (millis: number, holders: string | undefined) =>
+        lease.grants?.record({ smallTerm: term, lasting: Duration.millis(millis), holders }) ?? Effect.void
+      yield* record(Math.max(earlierMillis, leaseMillis), earlierHosts)
       const leftMillis = wonAtMillis + Duration.toMillis(overlap) - (yield* nowMillis)
       if (earlierMillis > 0 && leftMillis > 0) yield* Effect.sleep(leftMillis)
-      const recordRelease = Effect.asVoid(closingTimeout(releaseTimeout)(Effect.ignore(record(0))))
-      const outranking = yield* Effect.raceFirst(
-        Effect.scoped(coordinate({ term, lease, earlierMillis, recordedTerm, vacancyMillis, recordRelease })),
-        Effect.andThen(countDown(record, { earlierMillis, leaseMillis }), Effect.never)
+      const taken = { term, lease, earlierMillis, earlierHosts, recordedTerm, vacancyMillis, isLocal: election.isLocal }
+      const outranking = yield* keepRecord(record, { ...taken, leaseMillis }).pipe(
+        Effect.flatMap((recording) => coordinate({ ...taken, ...recording })),
+        Effect.scoped
       )
       highest = Math.max(term, outranking)
       isOutranked = true
@@ -90,25 +96,36 @@ export const takeTerms = Effect.fnUntraced(function* (
 })
 
 /**
- * While longer leases of earlier coordinators may be running, records how long they still last: once in each lease, and
- * when this coordinator stops. Otherwise each successor would begin the whole wait again.
+ * Repeats the record once in each lease, until the scope closes or the term's last record is made. That counts down the
+ * longer leases of earlier coordinators, whose whole wait each successor would otherwise begin again. It also repairs a
+ * record that a restore of the store has set back.
  */
-const countDown = Effect.fnUntraced(function* (
-  record: (millis: number) => Effect.Effect<void, LeadershipLost>,
-  { earlierMillis, leaseMillis }: { readonly earlierMillis: number; readonly leaseMillis: number }
+const keepRecord = Effect.fnUntraced(function* (
+  record: (millis: number, hosts: string | undefined) => Effect.Effect<void, LeadershipLost>,
+  { earlierHosts, earlierMillis, leaseMillis }: Pick<Term, "earlierHosts" | "earlierMillis"> & { leaseMillis: number }
 ) {
   const nowMillis = yield* leaseClock
   const endMillis = (yield* nowMillis) + earlierMillis
-  const recordLeft = Effect.gen(function* () {
-    const leftMillis = Math.max(leaseMillis, endMillis - (yield* nowMillis))
-    yield* record(leftMillis)
-    return leftMillis
-  })
-  const atStop = () => closingTimeout(releaseTimeout)(Effect.ignore(recordLeft))
-  for (let recordedMillis = earlierMillis; recordedMillis > leaseMillis;) {
-    const pauseMillis = Math.min(leaseMillis, recordedMillis - leaseMillis + 1)
-    recordedMillis = yield* Effect.onInterrupt(Effect.delay(recordLeft, pauseMillis), atStop)
-  }
+  const inTurn = (yield* Semaphore.make(1)).withPermits(1)
+  let current = { hosts: earlierHosts, haveAllEnded: false }
+  const save = inTurn(
+    Effect.flatMap(nowMillis, (now) =>
+      record(current.haveAllEnded ? 0 : Math.max(leaseMillis, endMillis - now), current.hosts)
+    )
+  )
+  let hasEnded = false
+  const change = (next: typeof current, isLast: boolean) =>
+    Effect.suspend(() => {
+      if (hasEnded) return Effect.never
+      current = next
+      hasEnded = isLast
+      return save
+    })
+  yield* save.pipe(Effect.delay(leaseMillis), Effect.forever, Effect.ignore, Effect.forkScoped)
+  return {
+    recordHosts: (hosts) => Effect.catch(change({ hosts, haveAllEnded: false }, false), () => Effect.never),
+    recordEnd: (end) => Effect.asVoid(closingTimeout(releaseTimeout)(Effect.ignore(change(end, true))))
+  } satisfies Pick<Term, "recordEnd" | "recordHosts">
 })
 
 const unknownGrants: EarlierGrants = { smallTerm: undefined, lasting: Duration.zero, isComplete: false }

@@ -1,9 +1,9 @@
 /**
  * The messages between hosts and the coordinator: plain JSON, in parts that fit a peer call.
  *
- * There are three. A host sends a `Renewal` and gets an `Answer`. With an `Ask`, the coordinator tells a process to
- * renew immediately. Orders to start and stop travel only in an `Answer`, so there is only one place where they can be
- * delayed, lost or duplicated.
+ * A host sends a `Renewal` and gets an `Answer`. With an `Ask`, the coordinator tells a process to renew immediately.
+ * Orders to start and stop travel only in an `Answer`, so there is only one place where they can be delayed, lost or
+ * duplicated. Any process may also report `EndedRuns`.
  */
 import type { CopiesReport, HostCopies } from "./copyMessages.ts"
 
@@ -105,7 +105,15 @@ export interface HostWork {
   readonly failing: ReadonlyArray<number>
 }
 
-/** For each shard whose owners have died soon after they got it: how many in a row, and how long it is still held back. */
+/**
+ * For each shard whose owners have died: how many in a row, how many of those quickly, how long it is still held back,
+ * how long the last of them had it, and how long its present owner has.
+ */
+export type Suspects = ReadonlyArray<
+  readonly [shard: number, count: number, quick: number, heldMillis: number, lifeMillis: number, livedMillis: number]
+>
+
+/** The part of `Suspects` that a process of 2.0 knows, which counts only quick deaths. */
 export type Deaths = ReadonlyArray<readonly [shard: number, count: number, heldMillis: number]>
 
 /** A host asks to keep its shards. Sent every interval, and at once when the coordinator asks or a shard ended. */
@@ -113,6 +121,8 @@ export interface Renewal {
   readonly space: SpaceSettings
   /** This process start: no other has the name, not even of the same node. */
   readonly run: string
+  /** The name under which its process can be proven dead. */
+  readonly proof?: string
   /** The host's monotonic clock. Leases are counted from here. */
   readonly sentAtMillis: number
   /** The highest term that the host has heard of; it obeys no lower one from here on. 0 for none. */
@@ -150,6 +160,7 @@ export interface Renewal {
   /** What is left of the `rolloutMillis` that it was told last. */
   readonly rolloutMillis?: number
   /** What it was told last. Only a new coordinator reads it. */
+  readonly suspects?: Suspects
   readonly deaths?: Deaths
 }
 
@@ -223,6 +234,7 @@ export interface Leases {
   /** To the new hosts of a rollout: how long it lasts if no other host starts or stops. */
   readonly rolloutMillis?: number
   /** For the next coordinator. */
+  readonly suspects?: Suspects
   readonly deaths?: Deaths
   /** Whether there is more to tell than fits: the host renews again at once. */
   readonly more: boolean
@@ -248,6 +260,23 @@ export interface RenewalRefusal {
 
 /** What the coordinator answers to a renewal. */
 export type Answer = Leases | RenewalRefusal
+
+/** The proven end of a process. */
+export interface ProvenDeath {
+  /** See `Renewal`. */
+  readonly proof: string
+  /** Whether the witness has started since the death. If not, the process has only just died. */
+  readonly isBeforeStart: boolean
+  /** Whether no shard had started in that process during its last 10 s. */
+  readonly wasSettled: boolean
+}
+
+/** Runs that hold no lease, and never will. The coordinator ignores those that it does not know. */
+export interface EndedRuns {
+  readonly deaths: ReadonlyArray<ProvenDeath>
+  /** The runs that have stopped in order. */
+  readonly stopped: ReadonlyArray<string>
+}
 
 /** The coordinator wants a process to renew all its spaces at once; it also tells who coordinates. */
 export interface Ask {

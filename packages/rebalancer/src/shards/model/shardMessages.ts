@@ -2,6 +2,7 @@
  * What nodes say to each other about shards, as it comes from outside: a message that does not fit is dropped and
  * counted.
  */
+import { proofLengthMax } from "@coterie/election/internal/core/proofName"
 import { NodeId, PeerCall } from "@coterie/membership"
 import { type Effect, Metric, Schema } from "effect"
 
@@ -11,10 +12,14 @@ const count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0))
 const positive = Schema.Int.check(Schema.isGreaterThan(0))
 const integers = Schema.Array(Schema.Int)
 const run = Schema.String.check(Schema.isPattern(/^[0-9a-z-]{1,64}$/))
+const proof = Schema.String.check(Schema.isPattern(/^[0-9a-z-]+$/), Schema.isMaxLength(proofLengthMax))
 
 const amounts = Schema.Array(Schema.Finite.check(Schema.isGreaterThanOrEqualTo(0)))
 
-const deaths = Schema.optionalKey(Schema.Array(Schema.Tuple([count, positive, count])))
+const deaths = {
+  suspects: Schema.optionalKey(Schema.Array(Schema.Tuple([count, positive, count, count, count, count]))),
+  deaths: Schema.optionalKey(Schema.Array(Schema.Tuple([count, positive, count])))
+}
 
 const Report = Schema.Struct({
   usage: Schema.optionalKey(
@@ -51,6 +56,7 @@ const RenewalMessage = Schema.Struct({
     expect: Schema.optionalKey(positive)
   }),
   run,
+  proof: Schema.optionalKey(proof),
   sentAtMillis: Schema.Finite,
   term: count,
   termBy: Schema.String.check(Schema.isMaxLength(64)),
@@ -77,7 +83,7 @@ const RenewalMessage = Schema.Struct({
   work: Schema.Struct({ starting: count, running: count, failing: integers }),
   uptimeMillis: Schema.optionalKey(Schema.Finite),
   rolloutMillis: Schema.optionalKey(Schema.Finite),
-  deaths
+  ...deaths
 })
 
 const signature = { term: count, by: Schema.optionalKey(run) }
@@ -108,7 +114,7 @@ const AnswerMessage = Schema.NullOr(
       isSettled: Schema.Boolean,
       isReady: Schema.Boolean,
       rolloutMillis: Schema.optionalKey(Schema.Finite),
-      deaths,
+      ...deaths,
       more: Schema.Boolean,
       roles: Schema.optionalKey(Schema.String)
     }),
@@ -133,11 +139,14 @@ export const renewCall = PeerCall.make({
 /** The coordinator wants a renewal at once. */
 export const askCall = PeerCall.make({ name: "shards.ask", request: Schema.Struct(signature), timeout })
 
-/** Asks a voter for the nodes that its record of an orderly stop names. Null if it has none, or has used a lease since. */
-export const stoppedCall = PeerCall.make({
-  name: "shards.stopped",
-  request: Schema.Null,
-  reply: Schema.NullOr(Schema.Array(Schema.String)),
+/** A witness reports runs that have ended. The reply is false from a node that does not coordinate. */
+export const endedCall = PeerCall.make({
+  name: "shards.ended",
+  request: Schema.Struct({
+    deaths: Schema.Array(Schema.Struct({ proof, isBeforeStart: Schema.Boolean, wasSettled: Schema.Boolean })),
+    stopped: Schema.Array(run)
+  }),
+  reply: Schema.Boolean,
   timeout
 })
 

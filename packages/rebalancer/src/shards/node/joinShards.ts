@@ -40,6 +40,7 @@ export const joinShards = Effect.fnUntraced(function* <State, R, R2>(
     {
       space: { name, shards, ...(expect === undefined ? {} : { expect }) },
       run: runName(yield* Clock.currentTimeMillis, yield* Random.next),
+      proof: node.proof.name,
       capacity: code.run === undefined ? 0 : capacity,
       handOverMillis: Duration.toMillis(handOver),
       intervalMillis: Duration.toMillis(interval),
@@ -50,7 +51,7 @@ export const joinShards = Effect.fnUntraced(function* <State, R, R2>(
       obeysOnlyLeader: election.confirmedChanges !== undefined
     },
     {
-      work,
+      work: { ...work, start: (shard) => Effect.andThen(node.proof.noteStart, work.start(shard)) },
       renew: (to, renewal) => Effect.suspend(() => (count.isConfirmed() ? node.renew(to, renewal) : Effect.undefined)),
       onAnswer: copies && (({ roles }) => copies.apply({ _tag: "Assigned", roles }))
     }
@@ -67,7 +68,7 @@ export const joinShards = Effect.fnUntraced(function* <State, R, R2>(
   yield* node.open(name, {
     asked: (from, ask) => host.apply({ _tag: "Asked", from, ask }),
     isReady: () => firstReady.pollUnsafe()?._tag === "Success" && !host.state.draining,
-    ownsShards: () => ownedCount(host) > 0
+    stoppedRun: () => (host.state.leaving && ownedCount(host) === 0 ? host.state.options.run : undefined)
   })
   yield* (election.confirmedChanges ?? election.changes).pipe(
     Stream.runForEach(({ leader }) => host.apply({ _tag: "LeaderKnown", node: leader })),

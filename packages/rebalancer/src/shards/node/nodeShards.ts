@@ -14,9 +14,9 @@ import type { ShardTiming } from "../coordinator/core/coordinatorState.ts"
 import { describeShards } from "../coordinator/describeShards.ts"
 import type { Answer, Ask, Renewal } from "../core/messages.ts"
 import { describeCall, type DirectoryAnswer, type DirectoryQuestion } from "../model/directoryMessages.ts"
-import { askCall, countDropped, renewCall } from "../model/shardMessages.ts"
+import { askCall, countDropped, endedCall, renewCall } from "../model/shardMessages.ts"
 import { DirectoryUnavailable, type ShardsUnknown } from "../model/shardReports.ts"
-import { watchOrderlyStops } from "./orderlyStops.ts"
+import { offerProof, witnessRuns } from "./witnessRuns.ts"
 
 /** The shards of one name in this process, as other nodes reach them. */
 export interface LocalShardSet {
@@ -24,14 +24,16 @@ export interface LocalShardSet {
   readonly asked: (from: NodeId, ask: Ask) => Effect.Effect<unknown>
   /** Whether they have been ready once, and are not draining. */
   readonly isReady: () => boolean
-  /** Whether a shard here may not run elsewhere yet. */
-  readonly ownsShards: () => boolean
+  /** The name of their run, once it has given up all its shards for good. */
+  readonly stoppedRun: () => string | undefined
 }
 
 /** The node as its own shards use it. */
 export interface NodeShards {
   /** The timing of the first space or directory that was opened. The coordinator uses it for all spaces. */
   readonly timing: ShardTiming
+  /** The name under which this process can be proven dead, and what to run before a shard starts. */
+  readonly proof: { readonly name: string | undefined; readonly noteStart: Effect.Effect<void> }
   /** Sends a renewal to a coordinator. Returns undefined if there is no response. */
   readonly renew: (to: NodeId, renewal: Renewal) => Effect.Effect<Answer | undefined>
   /** Lets others reach the shards of this name here, until the scope closes. */
@@ -61,8 +63,8 @@ const makeNodeShards = Effect.fnUntraced(function* (timing: ShardTiming) {
 
   const asked = (from: NodeId, ask: Ask) =>
     Effect.forEach(spaces.values(), (space) => space.asked(from, ask), { discard: true })
-  const stops = yield* watchOrderlyStops
-  const coordinator = yield* coordinateShards(timing, stops.haveAllStopped, (node, ask) =>
+  const proof = yield* offerProof(timing)
+  const coordinator = yield* coordinateShards(timing, (node, ask) =>
     (node === self ? asked(self, ask) : askCall.call(calls, node, ask)).pipe(
       Effect.ignore,
       Effect.forkIn(scope),
@@ -72,16 +74,17 @@ const makeNodeShards = Effect.fnUntraced(function* (timing: ShardTiming) {
 
   yield* renewCall.serve(
     calls,
-    (renewal, from) => {
-      stops.noteHost(from)
-      return Effect.map(coordinator.renew(from, renewal), (answer) => answer ?? null)
-    },
+    (renewal, from) => Effect.map(coordinator.renew(from, renewal), (answer) => answer ?? null),
     () => Effect.as(countUnreadable, null)
   )
   yield* askCall.serve(
     calls,
     (ask, from) => asked(from, ask),
     () => countUnreadable
+  )
+  yield* endedCall.serve(calls, coordinator.noteEnded, () => Effect.as(countUnreadable, false))
+  const noteStopped = yield* witnessRuns(timing, (to, ended) =>
+    to === self ? coordinator.noteEnded(ended) : Effect.orElseSucceed(endedCall.call(calls, to, ended), () => false)
   )
 
   const describe = yield* serveDirectory(coordinator)
@@ -92,14 +95,15 @@ const makeNodeShards = Effect.fnUntraced(function* (timing: ShardTiming) {
 
   return {
     timing,
-    renew: (to, renewal) => {
-      if (to === self) return stops.noteAnswer(coordinator.renew(self, renewal))
-      return renewCall.call(calls, to, renewal).pipe(
-        Effect.map((answer) => answer ?? undefined),
-        Effect.catch((failure) => Effect.as(reportFailedRenewal(failure), undefined)),
-        stops.noteAnswer
-      )
-    },
+    proof,
+    renew: (to, renewal) =>
+      (to === self
+        ? coordinator.renew(self, renewal)
+        : renewCall.call(calls, to, renewal).pipe(
+            Effect.map((answer) => answer ?? undefined),
+            Effect.catch((failure) => Effect.as(reportFailedRenewal(failure), undefined))
+          )
+      ).pipe(Effect.tap((answer) => (answer === undefined ? Effect.void : proof.renew))),
     open: (name, space) =>
       Effect.acquireRelease(
         spaces.has(name)
@@ -115,9 +119,10 @@ const makeNodeShards = Effect.fnUntraced(function* (timing: ShardTiming) {
               spaces.set(name, space)
             }),
         () =>
-          Effect.sync(() => {
+          Effect.suspend(() => {
             spaces.delete(name)
-            if (space.ownsShards()) stops.noteLeaseLeft()
+            const run = space.stoppedRun()
+            return run === undefined ? Effect.void : noteStopped(run)
           })
       ),
     local: spaces,

@@ -130,14 +130,14 @@ describe("after an orderly stop among voters", () => {
       })
   )
 
-  it.effect("a restart waits for the leases if one process has crashed", () =>
+  it.effect("a restart waits for the leases if the last process has not stored its stop", () =>
     Effect.gen(function* () {
       const electionOf = yield* amongVoters
       const { startAll, stop } = yield* makeCluster(electionOf)
       yield* startAll()
-      const beforeCrash = electionOf.files.get("c")
-      yield* stop("a", "b", "c")
-      electionOf.files.set("c", beforeCrash)
+      for (const node of "abc") yield* stop(node)
+      const { promised, voted } = electionOf.files.get("c")
+      electionOf.files.set("c", { promised, voted: { ...voted, stoppedRuns: undefined } })
       assert.closeTo(yield* startAll(), 13, 2)
     })
   )
@@ -147,7 +147,7 @@ describe("after an orderly stop among voters", () => {
       const { startAll, stop } = yield* makeCluster(yield* amongVoters, ["a", "b", "c", "d"])
       yield* startAll()
       yield* pass(5)
-      yield* stop("a", "b", "c", "d")
+      for (const node of "abcd") yield* stop(node)
       assert.closeTo(yield* startAll(["a", "b", "c"]), 13, 2)
     })
   )

@@ -4,7 +4,14 @@
  * Safety depends on three rules: only one grant is unexpired at a time, no epoch is granted to two bids, and the
  * promise is on disk before the response is sent.
  */
-import type { GrantReport, LeaseRefusal, LeaseRelease, LeaseRequest } from "./leaseMessages.ts"
+import {
+  type GrantReport,
+  type HolderRecord,
+  isNewer,
+  type LeaseRefusal,
+  type LeaseRelease,
+  type LeaseRequest
+} from "./leaseMessages.ts"
 import type { VotedUnder } from "./votedUnder.ts"
 
 /** This node's vote on loan. */
@@ -17,7 +24,7 @@ export interface LeaseGrant {
   readonly established: boolean
 }
 
-/** State of an acceptor; only `promised` and `lastingMillis` survive a restart. */
+/** State of an acceptor; only `promised`, `lastingMillis` and `holders` survive a restart. */
 export interface LeaseAcceptor {
   /** Highest epoch granted, 0 for none ever. */
   readonly promised: number
@@ -38,6 +45,7 @@ export interface LeaseAcceptor {
   readonly listDoubt: ListDoubt | undefined
   /** `VotedUnder.lastingMillis`. 0 says that no leader has given out any lease. */
   readonly lastingMillis: number | undefined
+  readonly holders?: HolderRecord | undefined
   /** Highest epoch that the last run of each member has released: a late duplicate of a request for it is refused. */
   readonly released: ReadonlyMap<string, { readonly run: string; readonly epoch: number }>
 }
@@ -135,7 +143,8 @@ export const decideGrant = (
       isUnsure: false,
       listDoubt: undefined,
       earlierLeaseMillis: request.kind === "renew" ? undefined : acceptor.earlierLeaseMillis,
-      lastingMillis: lastingAfter(acceptor, request)
+      lastingMillis: lastingAfter(acceptor, request),
+      holders: holdersAfter(acceptor.holders, request)
     },
     "granted"
   ]
@@ -144,6 +153,12 @@ export const decideGrant = (
 /** A leader that gives out no leases leaves the record as it is. */
 const lastingAfter = ({ lastingMillis: known }: LeaseAcceptor, { lastingMillis = 0 }: LeaseRequest) =>
   lastingMillis === 0 ? known : lastingMillis
+
+/** A node of 2.0 may give out leases without a record, so a vote for it erases the copy. */
+const holdersAfter = (known: HolderRecord | undefined, { holders }: LeaseRequest): HolderRecord | undefined => {
+  if (holders === undefined) return undefined
+  return holders !== null && isNewer(holders, known) ? holders : known
+}
 
 const refusal = (
   acceptor: LeaseAcceptor,

@@ -5,6 +5,7 @@
 import { quorumSize } from "../../../core/quorumSize.ts"
 import { termAfter } from "../../../leadership/core/clockTerm.ts"
 import { isLive } from "../../../leadership/core/liveness.ts"
+import { tellCopy, withCopy } from "./holderRecord.ts"
 import { mayLeap } from "./leapToMillis.ts"
 import { activeGrant, decideGrant } from "./leaseAcceptor.ts"
 import {
@@ -44,7 +45,7 @@ export const request = (
   run: state.run,
   ...(yieldsVote(state, nowMillis) ? { yields: true } : {}),
   ...(kind === "bid" && state.role._tag === "Holder" && { isSitting: true }),
-  ...(kind !== "query" && { lastingMillis: state.role._tag === "Holder" ? state.lastingMillis : 0 }),
+  ...(kind !== "query" && { lastingMillis: state.role._tag === "Holder" ? state.lastingMillis : 0, holders: null }),
   ...(kind === "renew" && state.proof !== undefined && { proof: state.proof })
 })
 
@@ -98,11 +99,9 @@ export const vote = (
     // A higher promise is saved before this step takes effect, so saving works again.
     cannotSave: state.cannotSave && acceptor.promised === state.acceptor.promised
   }
-  const isOwn = from === state.self && verdict === "granted"
-  return [
-    isOwn ? withLasting(next, from, { epoch: message.epoch, lastingMillis: acceptor.lastingMillis }) : next,
-    verdict
-  ]
+  if (from !== state.self || verdict !== "granted") return [next, verdict]
+  const own = { ...message, lastingMillis: acceptor.lastingMillis, holders: tellCopy(acceptor.holders, message) }
+  return [withCopy(withLasting(next, from, own), from, own), verdict]
 }
 
 /** Notes the `lastingMillis` that came with a vote for this node. Votes for an earlier epoch are dropped. */
@@ -121,13 +120,14 @@ export const withLasting = (
 
 /** The effect that saves what a vote has changed. It must run before any message is sent. */
 export const persisted = (before: LeasedQuorumState, after: LeasedQuorumState): ReadonlyArray<LeasedQuorumEffect> => {
-  const { lastingMillis, promised } = after.acceptor
-  const isSame = promised === before.acceptor.promised && lastingMillis === before.acceptor.lastingMillis
+  const { holders, lastingMillis, promised } = after.acceptor
+  const saved = before.acceptor
+  const isSame = promised === saved.promised && lastingMillis === saved.lastingMillis && holders === saved.holders
   if (isSame && after.hasVoted === before.hasVoted && after.earlier === before.earlier) return nothing
   const { earlier, listVersion, members: voters, proof, timing } = after
   const ofLoneVoter = voters.length === 1 && proof !== undefined && { proof }
   const settings = earlier ?? { voters, leaseMillis: timing.leaseMillis, listVersion, ...ofLoneVoter }
-  return [{ _tag: "Persist", promised, voted: { ...settings, lastingMillis } }]
+  return [{ _tag: "Persist", promised, voted: { ...settings, lastingMillis, holders } }]
 }
 
 /** Records a granted vote. If an acceptor has granted several requests, the newest counts. */

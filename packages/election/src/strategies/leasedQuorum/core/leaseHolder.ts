@@ -1,4 +1,5 @@
 /** A node that holds the lease: renewing it, moving its epoch past a stray promise, and handing it over. */
+import { withHolders } from "./holderRecord.ts"
 import { acceptRelease } from "./leaseAcceptor.ts"
 import {
   nothing,
@@ -47,9 +48,10 @@ export const renew = (state: LeasedQuorumState, role: Holder, nowMillis: number)
     return [settled, [...effects, ...lead]]
   }
   const message = request(state, "renew", role.epoch, nowMillis)
-  const [next, verdict] = vote(state, state.self, message, nowMillis)
+  const [next, verdict] = vote(state, state.self, withHolders(state, state.self, message), nowMillis)
   const renewed = verdict === "granted" ? extended(next, role, state.self, nowMillis) : role
-  return [{ ...next, role: renewed }, [...persisted(state, next), ...sendAll(state, message)]]
+  const sent = sendAll(state, message).map((send) => ({ ...send, message: withHolders(state, send.to, message) }))
+  return [{ ...next, role: renewed }, [...persisted(state, next), ...sent]]
 }
 
 /** Counts a vote for the epoch held, or for the higher one bid for; for any other it comes too late. */

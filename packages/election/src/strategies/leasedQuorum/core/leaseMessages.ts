@@ -12,6 +12,18 @@ export type LeaseSettings = {
   readonly listVersion: number
 }
 
+/** One version of `EarlierGrants.holders`: see `holderRecord.ts`. */
+export type HolderRecord = {
+  readonly epoch: number
+  /** Counts the texts of that epoch, from 1. */
+  readonly number: number
+  /** Absent if the leader did not know. */
+  readonly text?: string
+}
+
+export const isNewer = (one: HolderRecord, other: HolderRecord | undefined): boolean =>
+  other === undefined || one.epoch > other.epoch || (one.epoch === other.epoch && one.number > other.number)
+
 /** For a receiver that may have other settings; see `otherLeaders.ts`. */
 type Claiming = {
   readonly settings?: LeaseSettings
@@ -41,6 +53,8 @@ export type LeaseRequest = Claiming & {
   readonly lastingMillis?: number
   /** In a renewal: the sender's proof of death. See `provenDeath.ts`. */
   readonly proof?: string
+  /** A text to store, or null for none. Absent from a node of 2.0. */
+  readonly holders?: HolderRecord | null
 }
 
 /**
@@ -103,6 +117,8 @@ export type LeaseAnswer = Claiming & {
   readonly earlierLeaseMillis?: number
   /** The acceptor's `lastingMillis`, if it knows one. */
   readonly lastingMillis?: number
+  /** With a vote: the acceptor's copy, or null for none. Absent from a node of 2.0. */
+  readonly holders?: HolderRecord | null
 }
 
 /** The sender will never hold `epoch` again; acceptors may keep their grant for `reserveFor` for a moment. */

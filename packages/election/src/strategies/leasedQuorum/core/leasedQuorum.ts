@@ -9,7 +9,7 @@
 import { inSeconds } from "../../../leadership/core/clockTerm.ts"
 import { hearConfig } from "../../../leadership/core/otherConfigs.ts"
 import { hearWhileBlank, learnEarlier, withAwaited } from "./blankVoter.ts"
-import { doubtList, hearWhileInDoubt, withDoubt } from "./changedList.ts"
+import { doubtList, hearWhileInDoubt, isSameList, withDoubt } from "./changedList.ts"
 import {
   deployNews,
   mayVoteElsewhere,
@@ -18,6 +18,7 @@ import {
   voteAsBefore,
   votesAsBefore
 } from "./earlierSettings.ts"
+import { noCopies, tellCopy, withCopy, writeHolders } from "./holderRecord.ts"
 import { predecessorLeftMillis, rivalOf, sameRuns, twoRuns, votes } from "./incarnations.ts"
 import { allowsLeap, firstAllowing, hearOfLeap } from "./leapToMillis.ts"
 import {
@@ -82,6 +83,8 @@ export const startLeasedQuorum = (options: {
   readonly listVersion?: number
 }): LeasedQuorumState => {
   const members = [...new Set([...options.members, options.self])].toSorted()
+  const { listVersion = 0, voted } = options
+  const holders = voted?.listVersion === listVersion && isSameList(voted.voters, members) ? voted.holders : undefined
   const state: LeasedQuorumState = {
     self: options.self,
     run: options.run,
@@ -89,14 +92,14 @@ export const startLeasedQuorum = (options: {
     startedMillis: options.nowMillis,
     namedRival: undefined,
     members,
-    listVersion: options.listVersion ?? 0,
+    listVersion,
     config: configOf(members, options.timing, options.listVersion),
     others: new Map(),
     clashing: [],
     claims: [],
     timing: options.timing,
     contacts: new Map(),
-    acceptor: startAcceptor(options, options.nowMillis, options.timing),
+    acceptor: { ...startAcceptor(options, options.nowMillis, options.timing), holders },
     role: { _tag: "Follower" },
     peers: new Map(),
     awaited: [],
@@ -105,6 +108,7 @@ export const startLeasedQuorum = (options: {
     earlier: options.voted,
     lastingMillis: 0,
     lastingAt: { epoch: 0, voters: new Map() },
+    copies: noCopies,
     epochMin: 0,
     allowingLeap: firstAllowing(options.self, options.promised, options.voted),
     highestEpoch: options.promised,
@@ -162,9 +166,7 @@ const react = (state: LeasedQuorumState, event: LeasedQuorumEvent): Step => {
     case "WorkStopped":
       return workStopped(state, event.nowMillis, event.epoch)
     case "Grants":
-      return state.role._tag === "Holder" && event.lastingMillis !== state.lastingMillis
-        ? renew({ ...state, lastingMillis: event.lastingMillis }, state.role, event.nowMillis)
-        : [state, nothing]
+      return recordGrants(state, event)
     case "SaveFailed":
       return [
         {
@@ -175,6 +177,17 @@ const react = (state: LeasedQuorumState, event: LeasedQuorumEvent): Step => {
         nothing
       ]
   }
+}
+
+/** To the voters, a `lastingMillis` of 0 would mean that no lease ever was, so the last number stays. */
+const recordGrants = (state: LeasedQuorumState, event: Extract<LeasedQuorumEvent, { _tag: "Grants" }>): Step => {
+  const { role } = state
+  if (role._tag !== "Holder") return [state, nothing]
+  const written = writeHolders(state, role.epoch, event.holders)
+  const lastingMillis = event.lastingMillis || state.lastingMillis
+  return written === state && lastingMillis === state.lastingMillis
+    ? [state, nothing]
+    : renew({ ...written, lastingMillis }, role, event.nowMillis)
 }
 
 const beat = (state: LeasedQuorumState, nowMillis: number): Step => {
@@ -259,6 +272,7 @@ const relist = (
     config: configOf(members, state.timing, listVersion),
     others: new Map(),
     clashing: [],
+    acceptor: { ...state.acceptor, holders: undefined },
     contacts: ofMembers(state.contacts),
     peers: ofMembers(state.peers)
   }
@@ -439,7 +453,8 @@ const answerTo = (
     ...deployNews(state, from, nowMillis),
     ...(isAsBefore && hasWaited && { votesAsBefore: true }),
     ...(earlierLeaseMillis !== undefined && { earlierLeaseMillis }),
-    ...(verdict === "granted" && lastingMillis !== undefined && { lastingMillis })
+    ...(verdict === "granted" && lastingMillis !== undefined && { lastingMillis }),
+    ...(verdict === "granted" && { holders: tellCopy(state.acceptor.holders, asked) })
   }
   return [state, [{ _tag: "Send", to: from, message: answer }]]
 }
@@ -487,7 +502,7 @@ const countVerdict = (before: LeasedQuorumState, from: string, answer: LeaseAnsw
   if (answer.verdict !== "granted") {
     return answer.kind === "bid" ? countRefusal(before, from, answer, nowMillis) : [before, nothing]
   }
-  const state = withLasting(before, from, answer)
+  const state = withCopy(withLasting(before, from, answer), from, answer)
   switch (state.role._tag) {
     case "Follower":
       return [state, nothing]

@@ -9,7 +9,7 @@ import {
 } from "../../../leadership/core/otherConfigs.ts"
 import type { MemberRun, RunTiming } from "./incarnations.ts"
 import { activeGrant, type LeaseAcceptor, type LeaseTiming } from "./leaseAcceptor.ts"
-import type { GrantReport, LeaseAnswer, LeaseMessage, LeaseSettings } from "./leaseMessages.ts"
+import type { GrantReport, HolderRecord, LeaseAnswer, LeaseMessage, LeaseSettings } from "./leaseMessages.ts"
 import type { VotedUnder } from "./votedUnder.ts"
 
 /** Timing of a leased quorum; every member must use the same. */
@@ -112,6 +112,17 @@ interface ProvableLeader {
   readonly proof: string
 }
 
+/** What a candidate or a leader knows of the voters' copies in one epoch: see `holderRecord.ts`. */
+export interface HolderCopies {
+  readonly epoch: number
+  /** The copies that came with the votes for the bid. */
+  readonly found: ReadonlyMap<string, HolderRecord>
+  /** By voter: the number of this epoch's text that it has stored; infinite for a voter of 2.0. */
+  readonly stored: ReadonlyMap<string, number>
+  /** What this node has written last. */
+  readonly own?: HolderRecord
+}
+
 /** State of one node of a leased quorum. */
 export interface LeasedQuorumState {
   readonly self: string
@@ -149,11 +160,12 @@ export interface LeasedQuorumState {
   /** Whether the disk has this process's settings. */
   readonly hasVoted: boolean
   /** Until then, the settings of this node's last vote, if it knows them. See `earlierSettings.ts`. */
-  readonly earlier: Omit<VotedUnder, "lastingMillis" | "stoppedAmong"> | undefined
+  readonly earlier: Omit<VotedUnder, "holders" | "lastingMillis" | "stoppedRuns"> | undefined
   /** While this node leads: how long the leases that it gives out may last; 0 while it gives out none. */
   readonly lastingMillis: number
   /** Each voter's `lastingMillis`, as it came with its vote for `epoch`. */
   readonly lastingAt: { readonly epoch: number; readonly voters: ReadonlyMap<string, number | undefined> }
+  readonly copies: HolderCopies
   /** No bid is for a lower epoch: see `clockTerm.ts`. */
   readonly epochMin: number
   /** The voters that allow epochs in milliseconds: see `leapToMillis.ts`. */
@@ -220,8 +232,13 @@ export type LeasedQuorumEvent =
   | { readonly _tag: "StandAside"; readonly nowMillis: number; readonly aside: boolean }
   /** The leader's work has ended after `StopLeading`. */
   | { readonly _tag: "WorkStopped"; readonly nowMillis: number; readonly epoch: number }
-  /** The leader gives out leases that last this long, and later leaders must know. */
-  | { readonly _tag: "Grants"; readonly nowMillis: number; readonly lastingMillis: number }
+  /** The leader gives out leases that last this long, to these holders, and later leaders must know. */
+  | {
+      readonly _tag: "Grants"
+      readonly nowMillis: number
+      readonly lastingMillis: number
+      readonly holders?: string | undefined
+    }
   /** A promise could not be saved: the step that made it did not happen, and the next bid waits a heartbeat. */
   | { readonly _tag: "SaveFailed"; readonly nowMillis: number }
 

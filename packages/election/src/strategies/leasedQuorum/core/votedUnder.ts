@@ -1,6 +1,6 @@
 /** What a voter stores beside its promise, so that a deploy with other settings cannot elect a second leader. */
 import { quorumSize } from "../../../core/quorumSize.ts"
-import type { LeaseSettings } from "./leaseMessages.ts"
+import type { HolderRecord, LeaseSettings } from "./leaseMessages.ts"
 
 /** The settings under which a node last voted. */
 export interface VotedUnder extends LeaseSettings {
@@ -12,8 +12,10 @@ export interface VotedUnder extends LeaseSettings {
   readonly proof?: string | undefined
   /** Of a lone voter: the run that voted has stopped leading for good. */
   readonly hasReleased?: boolean | undefined
-  /** The `StopRecord`, if the process stopped in order. */
-  readonly stoppedAmong?: ReadonlyArray<string> | undefined
+  /** This voter's copy of the record of who may hold those leases. */
+  readonly holders?: HolderRecord | undefined
+  /** The `StopRecord`. */
+  readonly stoppedRuns?: ReadonlyArray<string> | undefined
 }
 
 /**

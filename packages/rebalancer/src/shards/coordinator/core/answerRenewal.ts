@@ -12,6 +12,7 @@ import { takeLetGo } from "./freeShards.ts"
 import { takeDeaths, tellDeaths } from "./holdBack.ts"
 import { isDeaf, mayTake } from "./hostCondition.ts"
 import { confirmListing } from "./hostListing.ts"
+import { awaitsReport, noteReport, unreportedAreFreeAt } from "./hostRecord.ts"
 import { giveShards } from "./moveShards.ts"
 import { hasProvedItself, takeWork } from "./probation.ts"
 import { noteStart, noteStop, tellRollout } from "./rollout.ts"
@@ -36,6 +37,7 @@ export const answerRenewal = (turn: CoordinatorTurn, from: string, renewal: Rene
     if (renewal.term < termEnd / 2) effects.push({ _tag: "Outranked", term: renewal.term })
     return undefined
   }
+  if (state.ended.has(run)) return undefined
   state.wanted.delete(from)
   const space = findSpace(turn, renewal)
   space.lastHost = undefined
@@ -53,7 +55,8 @@ export const answerRenewal = (turn: CoordinatorTurn, from: string, renewal: Rene
   }
   const host = hostOf(space, from, renewal, nowMillis)
   if (noteRenewal(turn, space, host, renewal)) noteHosts(turn, space)
-  takeDeaths(turn, space, renewal)
+  takeDeaths(turn, space, host, renewal)
+  noteReport(turn, renewal)
   takeReports(turn, space, host, renewal)
   takeLetGo(turn, space, host, renewal)
   if (renewal.loads !== undefined) takeLoads(space.loads, space.settings.shards, renewal.loads)
@@ -79,6 +82,7 @@ const findSpace = ({ nowMillis, state }: CoordinatorTurn, { owned, space: settin
   if (known !== undefined && (known.isEstablished || !wasServed || known.settings.shards === settings.shards))
     return known
   const opened = openSpace(settings, nowMillis)
+  if (state.record.accountedAtMillis !== undefined) opened.succession = "counted"
   state.spaces.set(settings.name, opened)
   return opened
 }
@@ -121,11 +125,12 @@ const noteEnding = (space: Space, host: SpaceHost, ending: ReadonlySet<number>):
 }
 
 const answer = (
-  { effects, nowMillis, state }: CoordinatorTurn,
+  turn: CoordinatorTurn,
   space: Space,
   host: SpaceHost,
   { run, sentAtMillis, table: known }: Renewal
 ): void => {
+  const { effects, nowMillis, state } = turn
   const { intervalMillis, leaseMillis } = state.timing
   const hears = !isDeaf(state, host, nowMillis)
   if (hears) host.listedAtMillis = nowMillis
@@ -151,8 +156,8 @@ const answer = (
       isSettled,
       isReady: isSettled && hasProvedItself(space, host),
       ...tellRollout(space, host, nowMillis),
-      ...tellDeaths(state, space, nowMillis),
-      more: more || mustConfirm,
+      ...tellDeaths(turn, space, host),
+      more: more || mustConfirm || awaitsReport(state, run, nowMillis),
       ...(isStateful(space) && host.copies !== undefined ? { roles: writeRoles(state, space, host, nowMillis) } : {})
     }
   })
@@ -162,11 +167,9 @@ const answer = (
  * How long a host may keep shards that it has not reported yet: until this coordinator would treat them as free. It is
  * never longer than a lease, because the next coordinator may wait no longer than that.
  */
-const tellGrace = (
-  { outageEndsAtMillis = Infinity, timing, unreportedAreFreeAtMillis }: CoordinatorState,
-  nowMillis: number
-): { graceMillis?: number } => {
-  const leftMillis = Math.min(unreportedAreFreeAtMillis, outageEndsAtMillis) - nowMillis
+const tellGrace = (state: CoordinatorState, nowMillis: number): { graceMillis?: number } => {
+  const { outageEndsAtMillis = Infinity, timing } = state
+  const leftMillis = Math.min(unreportedAreFreeAt(state), outageEndsAtMillis) - nowMillis
   return leftMillis > 0 ? { graceMillis: Math.min(leftMillis, timing.leaseMillis) } : {}
 }
 

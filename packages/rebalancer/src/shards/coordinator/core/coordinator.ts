@@ -15,11 +15,13 @@ import type {
   CoordinatorState,
   CoordinatorTurn
 } from "./coordinatorState.ts"
-import { expireHosts, isFree } from "./freeShards.ts"
+import { expireEndedRuns, takeEndedRuns } from "./endedRuns.ts"
+import { expireHosts, mayGrant } from "./freeShards.ts"
 import { hasHeardAll } from "./hasHeardAll.ts"
-import { reviewDeaths } from "./holdBack.ts"
+import { reviewDeaths, settleSuccession } from "./holdBack.ts"
 import { conditionOf } from "./hostCondition.ts"
 import { restartListing } from "./hostListing.ts"
+import { closeAccounts, inheritRecord, noteRecorded, updateRecord } from "./hostRecord.ts"
 import { relieveHosts } from "./hotShards.ts"
 import { beginMoves } from "./moveShards.ts"
 import { takePlan } from "./placeShards.ts"
@@ -33,13 +35,25 @@ import { isAtRest, noteHosts, noteRest, requestPlan } from "./whenToPlan.ts"
 
 /** The state of a newly elected coordinator. Send it `Members` immediately, so that it can ask the members to renew. */
 export const startCoordinator = (
-  { earlierMillis, id, term, recordedTerm = term, timing, vacancyMillis = 0 }: CoordinatorOptions,
+  {
+    earlierHosts,
+    earlierMillis,
+    id,
+    isLocal = false,
+    term,
+    recordedTerm = term,
+    timing,
+    vacancyMillis = 0
+  }: CoordinatorOptions,
   nowMillis: number
 ): CoordinatorState => ({
   term,
   id,
   timing,
+  isLocal,
   unreportedAreFreeAtMillis: nowMillis + earlierMillis,
+  record: inheritRecord(earlierHosts),
+  ended: new Map(),
   unrecorded: { above: recordedTerm, below: term },
   ...(vacancyMillis > timing.intervalMillis && {
     outageEndsAtMillis: nowMillis + earlierMillis - vacancyMillis
@@ -58,7 +72,10 @@ export const stepCoordinator = (
   nowMillis: number
 ): ReadonlyArray<CoordinatorEffect> => {
   const turn: CoordinatorTurn = { state, nowMillis, effects: [] }
-  for (const space of applyEvent(turn, event)) {
+  const changed = applyEvent(turn, event)
+  const areAllAccountedFor = closeAccounts(turn)
+  for (const space of areAllAccountedFor ? state.spaces.values() : changed) {
+    if (areAllAccountedFor) resume(turn, space)
     if (state.outageEndsAtMillis !== undefined) space.hasResumed ||= hasHeardAll(state, space)
     superviseProbation(turn, space)
     if (isStateful(space)) reconcileCopies(turn, space)
@@ -66,8 +83,18 @@ export const stepCoordinator = (
     announceOwners(turn, space)
     requestPlan(turn, space)
   }
+  // Other renewals change the record only by removing a host, which can wait for the next tick.
+  const isUnchanged = event._tag === "Renewed" && state.record.covered?.has(event.renewal.run) !== false
+  if (!isUnchanged) updateRecord(turn)
   askWanted(turn)
   return turn.effects
+}
+
+/** Ends the wait for the leases of earlier coordinators. */
+const resume = (turn: CoordinatorTurn, space: Space): void => {
+  settleSuccession(turn, space)
+  space.isPlanDue = true
+  wantTargets(turn, space)
 }
 
 /** When the coordinator next wants a `Tick`; never while it knows of no shards. */
@@ -88,7 +115,10 @@ export const mayResign = (state: CoordinatorState): boolean => {
 const isHandedOver = (space: Space, hasTakers: boolean): boolean => {
   for (const shard of space.moving) if (space.owners[shard] !== -1) return false
   const mayFindHome = hasTakers && (space.targeted > 0 || space.isPlanDue || space.isPlanning)
-  return !mayFindHome || !space.owners.some((owner, shard) => owner === -1 && space.tokens[shard] !== 0)
+  return (
+    !mayFindHome ||
+    !space.owners.some((owner, shard) => owner === -1 && space.tokens[shard] !== 0 && !space.quarantined.has(shard))
+  )
 }
 
 /**
@@ -129,6 +159,12 @@ const applyEvent = (turn: CoordinatorTurn, event: CoordinatorEvent): Iterable<Sp
       const space = answerRenewal(turn, event.from, event.renewal)
       return space === undefined ? [] : [space]
     }
+    case "Ended":
+      takeEndedRuns(turn, event.ended)
+      return state.spaces.values()
+    case "Recorded":
+      noteRecorded(turn)
+      return state.spaces.values()
     case "Members":
       noteMembers(turn, event.members)
       return noteHostsOfAllSpaces(turn)
@@ -145,6 +181,7 @@ const applyEvent = (turn: CoordinatorTurn, event: CoordinatorEvent): Iterable<Sp
     }
     case "TermRose":
       state.term = event.term
+      state.record.write = "due"
       // A host renews a lease in a new term only after that term has listed the shard, so every listing starts over.
       for (const space of state.spaces.values())
         for (const host of space.hosts.values()) restartListing(host.listing, shardsOf(space, host))
@@ -155,21 +192,22 @@ const applyEvent = (turn: CoordinatorTurn, event: CoordinatorEvent): Iterable<Sp
 const tick = (turn: CoordinatorTurn): Iterable<Space> => {
   const { nowMillis, state } = turn
   state.tickAtMillis = nowMillis + state.timing.intervalMillis / 4
+  expireEndedRuns(turn)
   for (const space of state.spaces.values()) {
     expireHosts(turn, space)
     reviewDeaths(turn, space)
     expireRollout(turn, space)
-    for (const host of space.hosts.values()) if (isAwaited(turn, space, host)) want(turn, host.node)
+    wantTargets(turn, space)
     noteHosts(turn, space)
     if (isAtRest(space)) relieveHosts(turn, space)
   }
   return state.spaces.values()
 }
 
-/** Whether a free shard waits for the host to renew. */
-const isAwaited = ({ nowMillis, state }: CoordinatorTurn, space: Space, { incoming }: SpaceHost): boolean => {
-  for (const shard of incoming.keys()) if (isFree(state, space, shard, nowMillis)) return true
-  return false
+/** Asks each host to renew for which a free shard is waiting. */
+const wantTargets = (turn: CoordinatorTurn, space: Space): void => {
+  for (const host of space.hosts.values())
+    if (host.incoming.keys().some((shard) => mayGrant(turn, space, shard, host))) want(turn, host.node)
 }
 
 const noteHostsOfAllSpaces = (turn: CoordinatorTurn): Iterable<Space> => {

@@ -4,7 +4,7 @@
  */
 import type { ExplainedPlan, Plan } from "../../../planner/core/model/plan.ts"
 import type { ClusterSnapshot } from "../../../planner/core/model/snapshot.ts"
-import type { Answer, Ask, Renewal } from "../../core/messages.ts"
+import type { Answer, Ask, EndedRuns, Renewal } from "../../core/messages.ts"
 import type { ShardTiming } from "../../core/timing.ts"
 import type { Space } from "./space.ts"
 
@@ -17,6 +17,10 @@ export interface CoordinatorOptions {
   readonly timing: ShardTiming
   /** How long the leases of earlier coordinators may still last; 0 if there are none. */
   readonly earlierMillis: number
+  /** The stored record of hosts, with the runs that may hold such a lease. Undefined if they are unknown. */
+  readonly earlierHosts?: string | undefined
+  /** Whether the election is confined to this machine, so that a lone process need not expect others. Default false. */
+  readonly isLocal?: boolean | undefined
   /** The last term that the election remembers, if it knows. A host with a later one obeys a forgotten coordinator. */
   readonly recordedTerm?: number | undefined
   /** How long no node has coordinated: earlier leases have been running out for this long. Default 0. */
@@ -47,6 +51,10 @@ export type CoordinatorEvent =
   | { readonly _tag: "Tick" }
   /** A host wants to keep its shards. The effects contain one `Answer`, or none when the renewal is dropped. */
   | { readonly _tag: "Renewed"; readonly from: string; readonly renewal: Renewal }
+  /** A witness reports runs that have ended. */
+  | { readonly _tag: "Ended"; readonly ended: EndedRuns }
+  /** The text of the last `Record` is stored. */
+  | { readonly _tag: "Recorded" }
   /** Every member as of now. */
   | { readonly _tag: "Members"; readonly members: ReadonlyArray<ClusterMember> }
   | { readonly _tag: "Decided"; readonly decisions: ShardDecisions }
@@ -74,6 +82,8 @@ export type CoordinatorEffect =
    * has forgotten that coordinator: wait until it leads no more, and start again with a higher term and a predecessor.
    */
   | { readonly _tag: "Outranked"; readonly term: number }
+  /** Store this as the record of hosts, and then report `Recorded`. Until then no other text is written. */
+  | { readonly _tag: "Record"; readonly hosts: string | undefined }
   /** To be logged: this shard ran well before, and fails at the node, which gets no more shards for now. */
   | { readonly _tag: "Probation"; readonly space: string; readonly node: string; readonly shard: number }
   /** To be logged: these shards get no owner for this long, because theirs have died. Unless `isKnown`, it is a search. */
@@ -90,13 +100,41 @@ export type CoordinatorEffect =
    */
   | { readonly _tag: "Dropped"; readonly reason: "higherTerm" | "tokensSpent" }
 
-/** The coordinator's memory. Changed in place. Nothing of it outlives the leader: the next one learns it from the hosts. */
+/** By run: the name under which its process can be proven dead, or an empty text. */
+export type Runs = Map<string, string>
+
+/** What a coordinator knows of its record of hosts: see `hostRecord.ts`. Changed in place. */
+export interface HostRecord {
+  /** The runs of earlier coordinators, and those of them that are not accounted for. Undefined if they are unknown. */
+  readonly inherited: ReadonlySet<string> | undefined
+  awaited: Runs | undefined
+  /** When the last of them was accounted for. */
+  accountedAtMillis?: number
+  /** Whether one of them was still running, or has died. Otherwise the cluster starts from a stop. */
+  wasRunning: boolean
+  /** Set if one of them has died: whether each such process had had its shards for a while. */
+  loss?: { readonly wasSettled: boolean }
+  /** The text that was written last, or is being written. */
+  text: string | undefined
+  write: "done" | "running" | "due"
+  /** The runs that may be given shards. Undefined for all, while the record says that they are unknown. */
+  covered: ReadonlySet<string> | undefined
+}
+
+/**
+ * The coordinator's memory. Changed in place. Only `record` outlives the leader: the next one asks the hosts for the
+ * rest.
+ */
 export interface CoordinatorState {
   term: number
   readonly id?: string | undefined
   readonly timing: ShardTiming
-  /** Shards that no host reported belong to nobody from this moment on. */
+  readonly isLocal: boolean
+  /** When all leases of earlier coordinators have expired. The record of hosts may free their shards sooner. */
   readonly unreportedAreFreeAtMillis: number
+  readonly record: HostRecord
+  /** The runs that have just ended, and until when a late renewal of theirs is dropped. */
+  readonly ended: Map<string, number>
   /** No coordinator that the election remembers has had a term between these two. */
   readonly unrecorded: { readonly above: number; readonly below: number }
   /**

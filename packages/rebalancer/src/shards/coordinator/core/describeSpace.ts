@@ -6,6 +6,7 @@ import type { FailingShard } from "../../core/messages.ts"
 import type { CoordinatorState } from "./coordinatorState.ts"
 import { whyHeldBack } from "./holdBack.ts"
 import { conditionOf, type HostCondition } from "./hostCondition.ts"
+import { unreportedAreFreeAt } from "./hostRecord.ts"
 import { usageOf } from "./shardSetUsage.ts"
 import { ownerOfShard, type PlacementCause, type Space, type SpaceHost } from "./space.ts"
 import { loadsForPlan } from "./spaceLoads.ts"
@@ -67,12 +68,12 @@ export const describeSpace = (state: CoordinatorState, name: string, nowMillis: 
   if (space === undefined) return undefined
   const { dimensions, ofHost } = loadsOf(space)
   const hosts = [...space.hosts.values()]
-  const collectingMs = Math.ceil(state.unreportedAreFreeAtMillis - nowMillis)
+  const collectingMs = Math.ceil(unreportedAreFreeAt(state) - nowMillis)
   const isCollecting = collectingMs > 0 && (space.tokens.includes(0) || space.copies?.isInformed === false)
   const heldBack = [...space.heldBack.keys()].map((shard) => ({
     shard,
     owner: space.formers[shard] ?? "",
-    failures: space.deaths.get(shard) ?? 1,
+    failures: space.suspects.get(shard)?.count ?? 1,
     lastError: whyHeldBack(space, shard, nowMillis) ?? ""
   }))
   return {

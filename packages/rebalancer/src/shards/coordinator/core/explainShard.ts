@@ -6,6 +6,7 @@ import { foundInPlace } from "./foundInPlace.ts"
 import { isFree } from "./freeShards.ts"
 import { whyHeldBack } from "./holdBack.ts"
 import { conditionOf } from "./hostCondition.ts"
+import { isQuarantinedFrom } from "./placeSuspects.ts"
 import { hotShardsOf, usageOf } from "./shardSetUsage.ts"
 import { ownerOfShard, type PlacementCause, type Space, type SpaceHost } from "./space.ts"
 import { explainCopies, whatMoveAwaits } from "./standbys/describeCopies.ts"
@@ -109,6 +110,10 @@ const whyUnowned = (state: CoordinatorState, space: Space, shard: number, nowMil
     return `the coordinator is new; ${seconds(left)} from now every earlier lease will have expired, and it gets an owner`
   }
   const target = space.slots[space.targets[shard]!]
+  if (isQuarantinedFrom(space, shard, target)) {
+    const left = (space.quarantined.get(shard)?.untilMillis ?? nowMillis) - nowMillis
+    return `its owner died soon after it got a shard, so it waits ${seconds(Math.max(0, left))} more, in case it was the cause`
+  }
   if (target !== undefined) return `${target.node} gets it with its next renewal`
   if (space.isPlanDue || space.isPlanning) return "the planner is choosing its next owner"
   return "no process can take it: start one, or undrain a node"

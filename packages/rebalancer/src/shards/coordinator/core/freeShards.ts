@@ -12,32 +12,47 @@
  * The assignment is not stored. If a dies and c takes over, c learns the owners from their renewals (`takeOver.ts`). A
  * shard that no host reports is not free yet: a may have leased it to b, which c cannot reach. So c waits from its own
  * start, for as long as a has recorded that its leases last (`takeTerms.ts`). Time without any coordinator, as in an
- * outage of the store, counts toward that wait once every living member has reported.
+ * outage of the store, counts toward that wait once every living member has reported. The wait ends as soon as c has
+ * accounted for every host that may hold a lease (`hostRecord.ts`).
  *
- * What must hold: a shard gets a new owner only after its owner has released it, or after every lease on it has
- * expired. Neither a death in the membership nor a renewal that omits the shard frees it. Each new owner gets a higher
- * fencing token (`moveShards.ts`).
+ * What must hold: a shard gets a new owner only after its owner has released it, is proven dead (`endedRuns.ts`), or
+ * every lease on it has expired. Neither a death in the membership nor a renewal that omits the shard frees it. Each
+ * new owner gets a higher fencing token (`moveShards.ts`).
  */
 import type { Renewal } from "../../core/messages.ts"
 import { eachToken } from "../../core/tokenList.ts"
 import { want } from "./askToRenew.ts"
 import type { CoordinatorState, CoordinatorTurn } from "./coordinatorState.ts"
-import { noteDeath } from "./holdBack.ts"
+import { awaitsNotice, noteDeath } from "./holdBack.ts"
 import { restartListing } from "./hostListing.ts"
+import { isRecorded, unreportedAreFreeAt } from "./hostRecord.ts"
+import { isQuarantinedFrom } from "./placeSuspects.ts"
 import { clearTarget, removeOwner, shardsOf, type Space, type SpaceHost } from "./space.ts"
 
 /** Whether the shard may get a new owner. A token of 0 means that this coordinator has never known an owner of it. */
 export const isFree = (state: CoordinatorState, space: Space, shard: number, nowMillis: number): boolean =>
   space.owners[shard] === -1 &&
   !space.heldBack.has(shard) &&
-  (space.tokens[shard] !== 0 || nowMillis >= earlierLeasesEndAt(state, space))
+  (space.tokens[shard] !== 0 || nowMillis >= Math.min(earlierLeasesEndAt(state, space), unreportedAreFreeAt(state)))
+
+/** Whether the shard may be leased to this host now. */
+export const mayGrant = (
+  { nowMillis, state }: CoordinatorTurn,
+  space: Space,
+  shard: number,
+  host: SpaceHost
+): boolean =>
+  isFree(state, space, shard, nowMillis) &&
+  isRecorded(state, host) &&
+  !isQuarantinedFrom(space, shard, host) &&
+  !awaitsNotice(space, shard, nowMillis)
 
 const earlierLeasesEndAt = (state: CoordinatorState, { hasResumed }: Space): number =>
   Math.min(state.unreportedAreFreeAtMillis, (hasResumed === true ? state.outageEndsAtMillis : undefined) ?? Infinity)
 
 /** Whether every lease of this coordinator and of its predecessors has been released or has expired. */
 export const haveAllLeasesEnded = (state: CoordinatorState, nowMillis: number): boolean =>
-  nowMillis >= state.unreportedAreFreeAtMillis &&
+  nowMillis >= unreportedAreFreeAt(state) &&
   [...state.spaces.values()].every(({ owners }) => owners.every((owner) => owner === -1))
 
 /** Frees the shards that the host has released, and asks their next owners to renew. */
@@ -60,25 +75,34 @@ export const expireHosts = (turn: CoordinatorTurn, space: Space): void => {
       continue
     if (host.held > 0) {
       const shards = shardsOf(space, host)
-      noteDeath(turn, space, host, shards)
+      noteDeath(turn, space, shards, { diedAtMillis: host.seenAtMillis, run: host.run })
       for (const shard of shards) removeOwner(space, shard, { cause: "dead", nowMillis })
       restartListing(host.listing, [])
     }
-    if (nowMillis > host.seenAtMillis + state.timing.waitMillis) {
-      for (const shard of host.incoming.keys()) clearTarget(space, shard)
-      space.forgottenVersion = Math.max(space.forgottenVersion ?? 0, host.listing.version)
-      space.hosts.delete(host.run)
-      space.slots[host.slot] = undefined
-      space.lastHost = host
-    }
+    if (nowMillis > host.seenAtMillis + state.timing.waitMillis) forgetHost(space, host)
   }
   space.isRemoved = space.hosts.size === 0 && hasGoneForGood(state, space.lastHost, nowMillis)
+}
+
+/** Removes a host that owns nothing. */
+export const forgetHost = (space: Space, host: SpaceHost): void => {
+  for (const shard of host.incoming.keys()) clearTarget(space, shard)
+  space.forgottenVersion = Math.max(space.forgottenVersion ?? 0, host.listing.version)
+  space.hosts.delete(host.run)
+  space.slots[host.slot] = undefined
+  space.lastHost = host
 }
 
 /** After a crash of the last process that had a kind, its shards count as without owner for this long. */
 const missedMillis = 600_000
 
 /** Whether the host has stopped in order, or has come back without its space, or has stayed away for long. */
-const hasGoneForGood = ({ members }: CoordinatorState, host: SpaceHost | undefined, nowMillis: number): boolean =>
+const hasGoneForGood = (
+  { ended, members }: CoordinatorState,
+  host: SpaceHost | undefined,
+  nowMillis: number
+): boolean =>
   host !== undefined &&
+  // The membership takes longer to notice a death than its proof does.
+  (host.draining || !ended.has(host.run)) &&
   (host.draining || members.get(host.node)?.isAlive === true || nowMillis > host.seenAtMillis + missedMillis)

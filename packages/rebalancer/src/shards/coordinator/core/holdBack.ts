@@ -1,87 +1,139 @@
 /**
  * Keeps one shard from ending every process in turn, as it does if its `run` or an alarm uses up all memory.
  *
- * The coordinator counts, for each shard, the owners in a row that have died soon after they got it. A process that
- * restarts often gets all the shards of its former run, so shards 0 to 7 may all reach three because of shard 5. The
- * coordinator then holds 4 to 7 back for a moment. The owner of 0 to 3 lives, which clears their counts. 4 to 7 start,
- * and their owner dies, so 6 and 7 are held back, and so on. Shard 5 is there at every death, so it always has the
- * highest count. Once no other shard has that count, it alone is held back, for longer each time.
+ * The coordinator counts, for each shard, the owners in a row that have died. A count is cleared when an owner lasts
+ * twice as long as the last one did, and when a lost owner turns out to be alive, as after a network cut or a pause.
  *
- * The shard may end the coordinator's own process too. So each response carries the counts, and the hosts hand them to
- * the next coordinator. Shards with state are left out, because their standbys are placed apart.
+ * A process may also crash for reasons of its own, and get the same shards after each restart. So from the second quick
+ * death on, the shards go to other processes (`placeSuspects.ts`), where the harmless ones are cleared.
+ *
+ * Shards 0 to 7 may still all reach the limit because of shard 5, as with a single worker. The coordinator then holds 4
+ * to 7 back for a moment. The owner of 0 to 3 lives, which clears their counts. 4 to 7 start, and their owner dies, so
+ * 6 and 7 are held back, and so on. Shard 5 is there at every death, so it always has the highest count. Once no other
+ * shard has that count, it alone is held back, for longer each time.
+ *
+ * The shard may end the coordinator's own process too. So responses carry the counts, and the hosts hand them to the
+ * next coordinator. Shards with state are left out, because their standbys are placed apart.
  */
-import type { Renewal } from "../../core/messages.ts"
+import { probationMillis } from "@coterie/election/internal/core/proofName"
+
+import { termOf } from "../../core/fencingToken.ts"
+import type { Renewal, Suspects } from "../../core/messages.ts"
+import { eachToken } from "../../core/tokenList.ts"
+import { want } from "./askToRenew.ts"
 import type { CoordinatorState, CoordinatorTurn } from "./coordinatorState.ts"
-import { clearTarget, ownerOfShard, type Space, type SpaceHost } from "./space.ts"
+import { unreportedAreFreeAt } from "./hostRecord.ts"
+import { clearTarget, ownerOfShard, type Space, type SpaceHost, type Suspicion } from "./space.ts"
 
-/** A later death is not put down to a shard. */
-const soonMillis = 10_000
+/**
+ * After so many deaths in a row, a shard is tried elsewhere, and then held back. A death is quick within
+ * `probationMillis`. Slower ones prove less, because a deploy or a drill that kills processes looks the same.
+ */
+const deaths = { toMove: { quick: 2, count: 4 }, toHold: { quick: 3, count: 7 } }
 
-const deathsMax = 3
+/** A longer life counts as this long. */
+const lifeMillisMax = 300_000
 
 /** The first is also the pause of a half, and leaves the other half time to prove harmless. */
 const pauseMillis = { first: 15_000, longest: 300_000 }
 
-/** More counts would not fit a message, and a part of them could lack the shard that matters. */
+/** More counts would not fit a message. */
 const toldMax = 256
 
-const hasLived = (space: Space, host: SpaceHost, shard: number): boolean =>
-  host.seenAtMillis - space.sinceMillis[shard]! >= soonMillis
+/** One survivor is enough to pass the counts on, and in a large cluster they would fill every response. */
+const toldHostsMax = 8
 
-/** Call it with the shards of a host whose leases have expired, while it still counts as their owner. */
+/** How many lost runs are remembered, in case they come back. */
+const lostMax = 8
+
+/** By how many deaths the shard is past a limit; negative before it. */
+const excess = ({ count, quick }: Suspicion, limit: (typeof deaths)["toHold"]): number =>
+  Math.max(quick - limit.quick, count - limit.count)
+
+/** Whether the shard should be tried at a process that was running before its last owner died. */
+export const needsOtherProcess = (suspicion: Suspicion | undefined): boolean =>
+  suspicion !== undefined && excess(suspicion, deaths.toMove) >= 0
+
+/** How long the shard has been with its owner. One that a new coordinator has found there counts as old. */
+const lifeOf = ({ causes, sinceMillis, suspects }: Space, shard: number, atMillis: number): number => {
+  const before = causes[shard] === "found" ? (suspects.get(shard)?.earlierLifeMillis ?? lifeMillisMax) : 0
+  return Math.max(0, atMillis - sinceMillis[shard]!) + before
+}
+
+const isCleared = ({ lifeMillis: lastLifeMillis }: Suspicion, lifeMillis: number): boolean =>
+  lifeMillis >= Math.max(probationMillis, 2 * lastLifeMillis)
+
+/** Call it while the lost run still owns the shards. `run` is given if its death is not proven. */
 export const noteDeath = (
   turn: CoordinatorTurn,
   space: Space,
-  host: SpaceHost,
-  shards: ReadonlyArray<number>
+  shards: ReadonlyArray<number>,
+  { diedAtMillis, run }: { readonly diedAtMillis: number; readonly run?: string }
 ): void => {
-  for (const shard of shards) if (hasLived(space, host, shard)) space.deaths.delete(shard)
-  const recent = shards.filter(
-    (shard) => space.deaths.has(shard) || (space.causes[shard] !== "found" && !hasLived(space, host, shard))
-  )
-  countDeath(turn, space, recent, turn.nowMillis)
-  space.lastDeath = { run: host.run, shards: recent }
+  const lives = new Map(shards.map((shard) => [shard, lifeOf(space, shard, diedAtMillis)]))
+  countDeath(turn, space, lives, { diedAtMillis, freeAtMillis: turn.nowMillis })
+  if (run !== undefined) space.lost = [{ run, shards }, ...space.lost].slice(0, lostMax)
 }
 
 const countDeath = (
   { effects }: CoordinatorTurn,
   space: Space,
-  shards: ReadonlyArray<number>,
-  freeAtMillis: number
-) => {
+  lives: ReadonlyMap<number, number>,
+  { diedAtMillis, freeAtMillis }: { readonly diedAtMillis: number; readonly freeAtMillis: number }
+): void => {
   if (space.copies !== undefined) return
-  let most = 0
-  for (const shard of shards) {
-    const deaths = (space.deaths.get(shard) ?? 0) + 1
-    space.deaths.set(shard, deaths)
-    most = Math.max(most, deaths)
+  let worst: { readonly suspicion: Suspicion; readonly shards: Array<number> } | undefined
+  for (const [shard, life] of lives) {
+    const before = space.suspects.get(shard)
+    const { count, quick } = before === undefined || isCleared(before, life) ? { count: 0, quick: 0 } : before
+    const lifeMillis = Math.min(life, lifeMillisMax)
+    const suspicion = { count: count + 1, quick: quick + Number(life < probationMillis), lifeMillis, diedAtMillis }
+    space.suspects.set(shard, suspicion)
+    if (needsOtherProcess(suspicion)) replan(space, shard)
+    if (excess(suspicion, deaths.toHold) < 0) continue
+    if (worst === undefined || suspicion.count > worst.suspicion.count) worst = { suspicion, shards: [shard] }
+    else if (suspicion.count === worst.suspicion.count) worst.shards.push(shard)
   }
-  if (most < deathsMax) return
-  const suspects = shards.filter((shard) => space.deaths.get(shard) === most)
-  const isKnown = suspects.length === 1
-  const millis = Math.min(pauseMillis.first * 2 ** (isKnown ? most - deathsMax : 0), pauseMillis.longest)
-  const held = suspects.slice(suspects.length >> 1)
+  if (worst === undefined) return
+  const { shards, suspicion } = worst
+  const isKnown = shards.length === 1
+  const doublings = isKnown ? excess(suspicion, deaths.toHold) : 0
+  const firstMillis = Math.max(pauseMillis.first, Math.round(3 * suspicion.lifeMillis))
+  const millis = Math.min(firstMillis * 2 ** doublings, pauseMillis.longest)
+  const held = shards.slice(shards.length >> 1)
   for (const shard of held) hold(space, shard, freeAtMillis + millis)
   effects.push({ _tag: "HeldBack", space: space.settings.name, shards: held, millis, isKnown })
 }
 
-const hold = (space: Space, shard: number, untilMillis: number): void => {
-  space.heldBack.set(shard, untilMillis)
+const replan = (space: Space, shard: number): void => {
   // Its owner may have died while it was stopping for a move.
   space.moving.delete(shard)
   clearTarget(space, shard)
+  space.isPlanDue = true
+}
+
+const hold = (space: Space, shard: number, untilMillis: number): void => {
+  space.heldBack.set(shard, untilMillis)
+  replan(space, shard)
 }
 
 const release = (space: Space, shard: number): void => {
   if (space.heldBack.delete(shard)) space.isPlanDue = true
 }
 
+const clear = (space: Space, shard: number): void => {
+  // The planner may move it again.
+  if (needsOtherProcess(space.suspects.get(shard))) space.isPlanDue = true
+  space.suspects.delete(shard)
+  release(space, shard)
+}
+
 /** Clears the counts of shards that have proved harmless, and ends the pauses that are over. */
 export const reviewDeaths = (turn: CoordinatorTurn, space: Space): void => {
   const { nowMillis, state } = turn
-  for (const shard of space.deaths.keys()) {
+  for (const [shard, suspicion] of space.suspects) {
     const owner = ownerOfShard(space, shard)
-    if (owner !== undefined && hasLived(space, owner, shard)) space.deaths.delete(shard)
+    if (owner !== undefined && isCleared(suspicion, lifeOf(space, shard, owner.seenAtMillis))) clear(space, shard)
   }
   for (const [shard, untilMillis] of space.heldBack) if (nowMillis >= untilMillis) release(space, shard)
 
@@ -89,49 +141,111 @@ export const reviewDeaths = (turn: CoordinatorTurn, space: Space): void => {
   const freeAtMillis = state.unreportedAreFreeAtMillis
   if (space.succession !== "open" || nowMillis < freeAtMillis - noticeMillis(state)) return
   space.succession = "counted"
-  if (nowMillis >= freeAtMillis || state.outageEndsAtMillis !== undefined) return
-  const unreported = [...space.tokens.keys()].filter((shard) => space.tokens[shard] === 0 && !space.heldBack.has(shard))
-  countDeath(turn, space, unreported, freeAtMillis)
+  if (nowMillis < freeAtMillis && state.outageEndsAtMillis === undefined) countUnreported(turn, space, freeAtMillis)
 }
 
 /** Within this time, each host renews once. */
 const noticeMillis = ({ timing }: CoordinatorState): number => 1.5 * timing.intervalMillis
 
-/** Takes in what a renewal says about deaths: that its host has not died after all, or the counts of a predecessor. */
-export const takeDeaths = ({ nowMillis, state }: CoordinatorTurn, space: Space, renewal: Renewal): void => {
-  const { deaths = [], run, table } = renewal
-  if (space.lastDeath?.run === run) {
-    for (const shard of space.lastDeath.shards) {
-      space.deaths.delete(shard)
-      release(space, shard)
-    }
-    space.lastDeath = undefined
+/** How long an unreported shard had been with its owner, as far as anybody has told. */
+const unreportedLife = ({ record }: CoordinatorState, space: Space, shard: number): number => {
+  const told = space.suspects.get(shard)?.earlierLifeMillis
+  if (record.loss?.wasSettled === true) return Math.max(probationMillis, told ?? lifeMillisMax)
+  return told ?? (record.loss === undefined ? lifeMillisMax : 0)
+}
+
+const unreportedShards = ({ heldBack, survived, tokens }: Space): ReadonlyArray<number> =>
+  [...tokens.keys()].filter((shard) => tokens[shard] === 0 && !heldBack.has(shard) && !survived.has(shard))
+
+const countUnreported = (turn: CoordinatorTurn, space: Space, freeAtMillis: number): void => {
+  const lives = new Map(unreportedShards(space).map((shard) => [shard, unreportedLife(turn.state, space, shard)]))
+  countDeath(turn, space, lives, { diedAtMillis: -Infinity, freeAtMillis })
+}
+
+/** All earlier runs have been accounted for, so it is now known whether an owner has died. */
+export const settleSuccession = (turn: CoordinatorTurn, space: Space): void => {
+  const { nowMillis, state } = turn
+  const { loss } = state.record
+  const untilMillis = state.unreportedAreFreeAtMillis
+  for (const [shard, endMillis] of space.heldBack) space.heldBack.set(shard, endMillis - (untilMillis - nowMillis))
+  if (loss?.wasSettled === false)
+    for (const shard of unreportedShards(space)) space.quarantined.set(shard, { diedAtMillis: -Infinity, untilMillis })
+  if (loss !== undefined && space.succession === "open") {
+    countUnreported(turn, space, nowMillis)
+    space.noticeUntilMillis = nowMillis + state.timing.intervalMillis / 10
+    for (const { node } of space.hosts.values()) want(turn, node)
   }
+  space.succession = "counted"
+}
+
+/** Whether the shard must wait a moment, until the hosts have its count. It may end this process at once. */
+export const awaitsNotice = (space: Space, shard: number, nowMillis: number): boolean =>
+  nowMillis < (space.noticeUntilMillis ?? -Infinity) && (space.suspects.get(shard)?.quick ?? 0) > 0
+
+/** Takes in what a renewal says about deaths: the counts of a predecessor, and that its host has not died after all. */
+export const takeDeaths = (turn: CoordinatorTurn, space: Space, host: SpaceHost, renewal: Renewal): void => {
+  const { state } = turn
+  takeCounts(turn, space, renewal)
+  const back = space.lost.find(({ run }) => run === host.run)
+  if (back !== undefined) space.lost = space.lost.filter((one) => one !== back)
+  for (const shard of back?.shards ?? []) clear(space, shard)
+  // The host has outlived the lease of an earlier coordinator.
+  eachToken(renewal.letGo, space.settings.shards, (shard, token) => {
+    if (termOf(token) >= state.term || space.owners[shard] === host.slot) return
+    if (space.succession !== "counted") space.survived.add(shard)
+    clear(space, shard)
+  })
+}
+
+const takeCounts = ({ nowMillis, state }: CoordinatorTurn, space: Space, renewal: Renewal): void => {
+  const { deaths: older = [], table } = renewal
   const freeAtMillis = state.unreportedAreFreeAtMillis
   if (table.version === 0 || table.term === state.term || space.succession === "counted" || nowMillis >= freeAtMillis)
     return
   space.succession = "open"
-  for (const [shard, count, heldMillis] of deaths) {
-    if (count <= (space.deaths.get(shard) ?? 0) || shard >= space.settings.shards) continue
-    space.deaths.set(shard, count)
+  const told: Suspects = renewal.suspects ?? older.map(([shard, count, held]) => [shard, count, count, held, 0, 0])
+  for (const [shard, count, quick, heldMillis, lifeMillis, earlierLifeMillis] of told) {
+    const isNews = count > (space.suspects.get(shard)?.count ?? 0) && !space.survived.has(shard)
+    if (!isNews || shard >= space.settings.shards) continue
+    space.suspects.set(shard, { count, quick, lifeMillis, earlierLifeMillis, diedAtMillis: -Infinity })
     if (heldMillis > 0 && space.owners[shard] === -1) hold(space, shard, freeAtMillis + heldMillis)
   }
 }
 
+/** The highest counts that fit a message. A part of the shards with one count could lack the shard that matters. */
+const worstSuspects = ({ suspects }: Space): ReadonlyArray<readonly [number, Suspicion]> => {
+  let worst = [...suspects]
+  for (let above = 1; worst.length > toldMax; above++) worst = worst.filter(([, { count }]) => count > above)
+  return worst
+}
+
 /** The counts for a response. A pause counts as over a little early, because the shard may end this process at once. */
-export const tellDeaths = (state: CoordinatorState, space: Space, nowMillis: number): Pick<Renewal, "deaths"> => {
-  if (space.deaths.size === 0 || space.deaths.size > toldMax) return {}
-  const heldMillis = (shard: number): number => {
-    const left = (space.heldBack.get(shard) ?? -Infinity) - Math.max(nowMillis, state.unreportedAreFreeAtMillis)
-    return left > noticeMillis(state) ? Math.round(left) : 0
-  }
-  return { deaths: Array.from(space.deaths, ([shard, count]) => [shard, count, heldMillis(shard)]) }
+export const tellDeaths = (
+  { nowMillis, state }: CoordinatorTurn,
+  space: Space,
+  host: SpaceHost
+): Pick<Renewal, "deaths" | "suspects"> => {
+  const worst = host.slot < toldHostsMax ? worstSuspects(space) : []
+  if (worst.length === 0) return {}
+  const suspects: Suspects = worst.map(([shard, { count, lifeMillis, quick }]) => {
+    const left = (space.heldBack.get(shard) ?? -Infinity) - Math.max(nowMillis, unreportedAreFreeAt(state))
+    const lived = space.owners[shard] === -1 ? 0 : lifeOf(space, shard, nowMillis)
+    return [
+      shard,
+      count,
+      quick,
+      left > noticeMillis(state) ? Math.round(left) : 0,
+      Math.round(lifeMillis),
+      Math.round(lived)
+    ]
+  })
+  return { suspects, deaths: suspects.flatMap(([shard, , quick, held]) => (quick > 0 ? [[shard, quick, held]] : [])) }
 }
 
 /** Why the shard has no owner, if it is held back. */
-export const whyHeldBack = ({ deaths, heldBack }: Space, shard: number, nowMillis: number): string | undefined => {
+export const whyHeldBack = ({ heldBack, suspects }: Space, shard: number, nowMillis: number): string | undefined => {
   const untilMillis = heldBack.get(shard)
   if (untilMillis === undefined) return undefined
   const seconds = Math.max(0, Math.ceil((untilMillis - nowMillis) / 1000))
-  return `it is held back for ${seconds} s more, because ${deaths.get(shard)} owners in a row have died soon after they got it`
+  return `it is held back for ${seconds} s more, because ${suspects.get(shard)?.count} owners in a row have died soon after they got it`
 }

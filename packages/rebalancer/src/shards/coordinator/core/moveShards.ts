@@ -9,9 +9,10 @@ import type { MoveCause, ShardMove } from "../../../planner/core/model/plan.ts"
 import { nextToken } from "../../core/fencingToken.ts"
 import { want } from "./askToRenew.ts"
 import type { CoordinatorTurn } from "./coordinatorState.ts"
-import { isFree } from "./freeShards.ts"
+import { mayGrant } from "./freeShards.ts"
 import { mayTake } from "./hostCondition.ts"
 import { noteListed } from "./hostListing.ts"
+import { isRecorded } from "./hostRecord.ts"
 import { clearTarget, ownerOfShard, setOwner, setTarget, type Space, type SpaceHost } from "./space.ts"
 
 /**
@@ -21,8 +22,15 @@ import { clearTarget, ownerOfShard, setOwner, setTarget, type Space, type SpaceH
 export const beginMoves = (turn: CoordinatorTurn, space: Space): void => {
   if (space.isPlanDue || space.isPlanning) return
   while (mayBeginMove(space)) {
-    const next = space.queue.pop()
-    if (next === undefined) return
+    const next = space.queue.at(-1)
+    const target = next && space.plannedHosts.get(next.to)
+    // Otherwise the shard would stop, and then wait for the store.
+    if (
+      next === undefined ||
+      (target !== undefined && mayTake(turn.state, target, turn.nowMillis) && !isRecorded(turn.state, target))
+    )
+      return
+    space.queue.pop()
     beginMove(turn, space, next)
   }
 }
@@ -67,7 +75,7 @@ export const stopForMove = (
 export const giveShards = (turn: CoordinatorTurn, space: Space, host: SpaceHost): void => {
   const { effects, nowMillis, state } = turn
   for (const [shard, cause] of host.incoming) {
-    if (!mayTake(state, host, nowMillis, shard) || !isFree(state, space, shard, nowMillis)) continue
+    if (!mayTake(state, host, nowMillis, shard) || !mayGrant(turn, space, shard, host)) continue
     if (host.ending.has(shard)) {
       sendElsewhere(turn, space, shard)
       continue

@@ -2,9 +2,10 @@
 import type { ExplainedPlan, Plan } from "../../../planner/core/model/plan.ts"
 import type { ClusterSnapshot, SnapshotNode } from "../../../planner/core/model/snapshot.ts"
 import { want } from "./askToRenew.ts"
-import type { CoordinatorState, CoordinatorTurn } from "./coordinatorState.ts"
+import type { CoordinatorTurn } from "./coordinatorState.ts"
 import { conditionOf } from "./hostCondition.ts"
 import { keptForLoad } from "./hotShards.ts"
+import { placeSuspects } from "./placeSuspects.ts"
 import { redirectMoves } from "./rollout.ts"
 import { setTarget, type Space, type SpaceHost } from "./space.ts"
 import { loadsForPlan } from "./spaceLoads.ts"
@@ -14,7 +15,9 @@ import { movesTo } from "./standbys/shardSetCopies.ts"
 export const runsShards = ({ capacity }: SpaceHost): boolean => capacity > 0
 
 /** The space as the planner sees it, with shards on the move where they are going. */
-export const takeSnapshot = (state: CoordinatorState, space: Space, nowMillis: number): ClusterSnapshot => {
+export const takeSnapshot = (turn: CoordinatorTurn, space: Space): ClusterSnapshot => {
+  const { nowMillis, state } = turn
+  const suspects = placeSuspects(turn, space)
   const hosts = nameHosts(space)
   space.plannedHosts = hosts
   const indexes = new Int32Array(space.slots.length).fill(-1)
@@ -42,6 +45,7 @@ export const takeSnapshot = (state: CoordinatorState, space: Space, nowMillis: n
     shards: { count: settings.shards, copies: 1, replicas, load: loadsForPlan(space.loads) },
     resting: [
       ...space.moving,
+      ...suspects,
       ...keptForLoad(space, nowMillis),
       ...(nowMillis >= (space.heldUpUntilMillis ?? Infinity) ? heldUp(space) : []),
       ...(copies?.learners.keys() ?? []),

@@ -21,6 +21,10 @@ export interface SpaceHost {
   readonly slot: number
   readonly node: string
   readonly run: string
+  /** The name under which its process can be proven dead. */
+  readonly proof: string | undefined
+  /** When its first renewal came; minus infinity if a coordinator had served it before. */
+  readonly joinedAtMillis: number
   /** `sentAtMillis` of its newest renewal, on its clock, and when that came. */
   sentAtMillis: number
   seenAtMillis: number
@@ -61,6 +65,18 @@ export interface SpaceHost {
   trials?: number
   /** Whether it is on probation while another host can take shards. */
   isBarred?: boolean
+}
+
+/** The deaths of a shard's owners: see `holdBack.ts`. */
+export interface Suspicion {
+  /** How many owners in a row have died, and how many of those quickly. */
+  readonly count: number
+  readonly quick: number
+  /** How long the last of them had the shard, and when it died; minus infinity if that was before this coordinator. */
+  readonly lifeMillis: number
+  readonly diedAtMillis: number
+  /** How long its owner had had it under the previous coordinator. */
+  readonly earlierLifeMillis?: number
 }
 
 /** A host that loads a shard while its owner works on, in order to take it over. */
@@ -136,12 +152,18 @@ export interface Space {
   /** Shards whose work fails at their latest owner, and those whose work failed at the owner before that. */
   readonly failing: Set<number>
   readonly failedBefore: Set<number>
-  /** By shard: how many owners in a row have died soon after they got it. */
-  readonly deaths: Map<number, number>
+  /** By shard. */
+  readonly suspects: Map<number, Suspicion>
   /** By shard: until when it gets no owner for that reason. Nothing waits for such a shard. */
   readonly heldBack: Map<number, number>
-  /** The last death that was counted, in case its run was only cut off. */
-  lastDeath?: { readonly run: string; readonly shards: ReadonlyArray<number> } | undefined
+  /** The last runs that were counted as dead without a proof, in case they were only cut off. */
+  lost: ReadonlyArray<{ readonly run: string; readonly shards: ReadonlyArray<number> }>
+  /** Shards whose owners have outlived the leases of an earlier coordinator. */
+  readonly survived: Set<number>
+  /** Until then, the hosts are being told of the counts. */
+  noticeUntilMillis?: number
+  /** By shard: the death that it may have caused, and when its lease expires. See `endedRuns.ts`. */
+  readonly quarantined: Map<number, { readonly diedAtMillis: number; readonly untilMillis: number }>
   /** Set if there was an earlier coordinator: whether the shards that went with it have been counted. */
   succession?: "open" | "counted"
   /** During a rollout: hosts that started from `newSinceMillis` on are its new ones. */
@@ -202,7 +224,10 @@ export const openSpace = (settings: SpaceSettings, nowMillis: number): Space => 
   formers: Array.from({ length: settings.shards }, () => undefined),
   failing: new Set(),
   failedBefore: new Set(),
-  deaths: new Map(),
+  suspects: new Map(),
+  lost: [],
+  survived: new Set(),
+  quarantined: new Map(),
   heldBack: new Map(),
   log: emptyLog(settings.shards),
   unowned: settings.shards,
@@ -230,6 +255,8 @@ export const hostOf = (space: Space, node: string, renewal: Renewal, nowMillis: 
     slot,
     node,
     run: renewal.run,
+    proof: renewal.proof,
+    joinedAtMillis: renewal.table.version > 0 ? Number.NEGATIVE_INFINITY : nowMillis,
     sentAtMillis: Number.NEGATIVE_INFINITY,
     seenAtMillis: nowMillis,
     heardMillis: Number.NEGATIVE_INFINITY,
@@ -276,6 +303,7 @@ export const setOwner = (
   space.isEstablished = true
   space.moving.delete(shard)
   space.heldBack.delete(shard)
+  space.quarantined.delete(shard)
   if (space.failing.delete(shard)) space.failedBefore.add(shard)
   else space.failedBefore.delete(shard)
   host.held++

@@ -48,7 +48,8 @@ export const noteHosts = (turn: CoordinatorTurn, space: Space): void => {
 }
 
 /** Asks for a plan when one is due. */
-export const requestPlan = ({ effects, nowMillis, state }: CoordinatorTurn, space: Space): void => {
+export const requestPlan = (turn: CoordinatorTurn, space: Space): void => {
+  const { effects, nowMillis, state } = turn
   if (space.isPlanning || !hasSettled(state, space, nowMillis)) return
   if (space.isPlanDue) space.roundsLeft = roundsAfterChange
   else if (isMoving(space) || !isNextRoundDue(state, space, nowMillis)) return
@@ -57,7 +58,7 @@ export const requestPlan = ({ effects, nowMillis, state }: CoordinatorTurn, spac
   space.hasMoreToCome = false
   space.isPlanning = true
   space.plannedAtMillis = nowMillis
-  effects.push({ _tag: "Plan", space: space.settings.name, snapshot: takeSnapshot(state, space, nowMillis) })
+  effects.push({ _tag: "Plan", space: space.settings.name, snapshot: takeSnapshot(turn, space) })
   if (hasWaitedForFinalizers(space, nowMillis)) space.heldUpUntilMillis = undefined
 }
 
@@ -93,12 +94,20 @@ export const isAtRest = (space: Space): boolean =>
   !space.isUnfinished &&
   space.copies?.isPlacementDue !== true
 
-const hasSettled = ({ timing }: CoordinatorState, space: Space, nowMillis: number): boolean => {
+const hasSettled = (state: CoordinatorState, space: Space, nowMillis: number): boolean => {
   if (space.hasResumed === true) return true
   const { expect } = space.settings
-  const waited = (nowMillis - space.beganAtMillis) / timing.intervalMillis
-  if (expect === undefined) return waited >= intervalsToSettle
+  const waited = (nowMillis - space.beganAtMillis) / state.timing.intervalMillis
+  const hasWaited = waited >= intervalsToSettle || expectsNoMore(state, space)
   // `expect` is for the first placement. A later coordinator may have taken over from a host that is dead.
-  if (space.isEstablished && waited >= intervalsToSettle) return true
+  if (expect === undefined || (space.isEstablished && hasWaited)) return hasWaited
   return waited >= intervalsToExpect || [...space.hosts.values()].filter(runsShards).length >= expect
 }
+
+/** Whether all hosts of the previous coordinator have reported or died, or this process is the only one. */
+const expectsNoMore = (
+  { isLocal, members, record, unreportedAreFreeAtMillis }: CoordinatorState,
+  space: Space
+): boolean =>
+  (record.accountedAtMillis !== undefined && record.wasRunning && space.beganAtMillis < unreportedAreFreeAtMillis) ||
+  (isLocal && members.size === 1 && space.hasTakers)

@@ -1,7 +1,6 @@
 /** State, events and effects of a host: one process that runs shards of one space. */
 import type { HostCopies } from "../../core/copyMessages.ts"
 import type {
-  Deaths,
   Answer,
   Ask,
   HeardAnswer,
@@ -18,6 +17,8 @@ export interface HostOptions {
   readonly space: SpaceSettings
   /** Unique for every process start, for instance a UUID. */
   readonly run: string
+  /** The name under which this process can be proven dead. */
+  readonly proof?: string | undefined
   /** How much it can carry compared with others; 0 for a process that only wants to know who owns what. */
   readonly capacity: number
   /** How long finalizers may take before the shard is let go in any case. */
@@ -157,7 +158,7 @@ export interface HostState {
   isSettled: boolean
   isReady?: boolean
   rolloutUntilMillis?: number
-  deaths?: Deaths | undefined
+  deaths?: Pick<Renewal, "deaths" | "suspects">
   refused: RefusalReason | undefined
   /** Where shards have state: what each renewal says of the copies here, and the roles in the newest answer. */
   copies?: HostCopies

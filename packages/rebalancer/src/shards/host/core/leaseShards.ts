@@ -39,7 +39,8 @@ export const takeLeases = (turn: HostTurn, answer: Leases): void => {
   state.hasOthers = answer.hasOthers
   state.isSettled = answer.isSettled
   state.rolloutUntilMillis = sentAtMillis + (answer.rolloutMillis ?? 0)
-  state.deaths = answer.deaths
+  const { deaths, suspects } = answer
+  state.deaths = { ...(suspects && { suspects }), ...(deaths && { deaths }) }
   takeChanges(state.owners, answer.term, answer.table)
 
   const heard = state.heard ?? { sentAtMillis, version: 0 }

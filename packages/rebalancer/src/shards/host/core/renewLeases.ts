@@ -41,11 +41,12 @@ const writeRenewal = (state: HostState, nowMillis: number): Renewal => {
   const loads = isLong ? undefined : nextLoads(state)
   const report = isLong ? undefined : state.report
   if (report !== undefined) state.report = undefined
-  const { capacity, run, space, zone } = state.options
+  const { capacity, proof, run, space, zone } = state.options
   const { copies, deaths, draining, heard, leaving, term, termBy } = state
   return {
     space,
     run,
+    ...(proof === undefined ? {} : { proof }),
     sentAtMillis: nowMillis,
     term,
     termBy,
@@ -58,7 +59,7 @@ const writeRenewal = (state: HostState, nowMillis: number): Renewal => {
     ...(report === undefined ? {} : { report }),
     ...(zone === undefined ? {} : { zone }),
     ...(copies === undefined ? {} : { copies }),
-    ...(deaths && { deaths }),
+    ...deaths,
     work: writeWork(state),
     ...writeAges(state, nowMillis)
   }

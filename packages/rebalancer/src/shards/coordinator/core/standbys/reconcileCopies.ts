@@ -6,8 +6,9 @@
  * keeps up (`host/core/hostCopies.ts`). Hosts report their copies with each renewal, and the response says which to
  * keep (`copyRoles.ts`).
  *
- * - Suppose that a owns shard 7, and b is its standby (`placeStandbys.ts`). If a crashes, the shard still waits for a's
- *   lease to expire. It then goes to the host with the best copy, b, even if c is emptier (`chooseSuccessors.ts`).
+ * - Suppose that a owns shard 7, and b is its standby (`placeStandbys.ts`). If a crashes, the shard still waits until
+ *   a's lease expires or a is proven dead. It then goes to the host with the best copy, b, even if c is emptier
+ *   (`chooseSuccessors.ts`).
  * - If the planner moves the shard from a to c, then c first loads it as a learner, and a is stopped only once c is
  *   warm. If c is not warm within `warmUp`, a drain proceeds with a cold start, and any other move is postponed
  *   (`warmMoves.ts`).
@@ -25,6 +26,7 @@ import { logChange } from "../changeLog.ts"
 import type { CoordinatorTurn } from "../coordinatorState.ts"
 import { hasHeardAll } from "../hasHeardAll.ts"
 import { conditionOf } from "../hostCondition.ts"
+import { unreportedAreFreeAt } from "../hostRecord.ts"
 import type { Space, SpaceHost } from "../space.ts"
 import { chooseSuccessors } from "./chooseSuccessors.ts"
 import { placeStandbys } from "./placeStandbys.ts"
@@ -34,7 +36,7 @@ import { cutOver, enlistLearners, mayBalance } from "./warmMoves.ts"
 /** Runs after each event in a space whose shards have state, in place of `beginMoves`. */
 export const reconcileCopies = (turn: CoordinatorTurn, space: StatefulShardSet): void => {
   const { copies } = space
-  const oldLeasesHaveExpired = turn.nowMillis >= turn.state.unreportedAreFreeAtMillis
+  const oldLeasesHaveExpired = turn.nowMillis >= unreportedAreFreeAt(turn.state)
   if (!copies.isInformed && (oldLeasesHaveExpired || hasHeardAll(turn.state, space))) {
     copies.isInformed = true
     for (let shard = 0; shard < space.settings.shards; shard++) logChange(space.log, shard)

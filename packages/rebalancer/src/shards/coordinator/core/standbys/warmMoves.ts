@@ -7,6 +7,7 @@ import { copyState } from "../../../core/copyMessages.ts"
 import { want } from "../askToRenew.ts"
 import type { CoordinatorTurn } from "../coordinatorState.ts"
 import { conditionOf, mayTake } from "../hostCondition.ts"
+import { isRecorded } from "../hostRecord.ts"
 import { mayBeginMove, stopForMove } from "../moveShards.ts"
 import { type Learner, ownerOfShard, type SpaceHost } from "../space.ts"
 import { copySettings, isLoadedAt, isWarmAt, stateAt, type StatefulShardSet } from "./shardSetCopies.ts"
@@ -71,8 +72,8 @@ export const cutOver = (turn: CoordinatorTurn, space: StatefulShardSet): void =>
   // The shard backs off for longer than the host, so that the next attempt is made with another shard.
   for (const [shard, { atMillis }] of givenUp) if (nowMillis > atMillis + 2 * warmUpMillis) givenUp.delete(shard)
   for (const [shard, learner] of learners) {
-    if (isWanted(turn, space, shard, learner)) advance(turn, space, { shard, learner, warmUpMillis })
-    else dismiss(turn, space, shard)
+    if (!isWanted(turn, space, shard, learner)) dismiss(turn, space, shard)
+    else if (isRecorded(turn.state, learner.host)) advance(turn, space, { shard, learner, warmUpMillis })
   }
 }
 
