@@ -1,7 +1,8 @@
 /** Scheduled jobs with Effect: every process has the same jobs, and one of them runs each tick. */
-import { refuseUnknown, type TimeInput } from "@coterie/membership/internal/options"
+import { checkOptions, type TimeInput } from "@coterie/membership/internal/options"
 import { Context, type Cron, Effect, FiberSet, Layer, Schema, type Scope } from "effect"
 
+import type { Due } from "./jobs/core/ticks.ts"
 import { atEachTick, checkCron } from "./jobs/cronTicks.ts"
 import {
   checkJobOptions,
@@ -38,7 +39,11 @@ export interface ScheduledJobOptions {
   readonly cron: Cron.Cron | string
   /** How long a run may take before it is interrupted, and counts as failed. By default there is no limit. */
   readonly timeout?: TimeInput | undefined
+  /** After downtime, runs the job once for the latest tick that it has missed, if it has run before. Default false. */
+  readonly catchUp?: boolean | undefined
 }
+
+const CatchUp = Schema.Struct({ catchUp: Schema.optionalKey(Schema.Boolean) })
 
 /** The scheduled jobs of an application. A job gets the `LeaderLease` of its own lease. */
 export class ScheduledJobs extends Context.Service<
@@ -107,24 +112,22 @@ const make = Effect.fnUntraced(function* (settings: Parameters<typeof makeJobs>[
     status: jobs.status,
     runOnce: (options, job) => runOnce(jobs, options, job),
     schedule: Effect.fnUntraced(function* (scheduled, job) {
-      yield* refuseUnknown("scheduledJob", ["name", "cron", "timeout"], scheduled)
-      const { cron: given, ...rest } = scheduled
+      const { catchUp = false } = yield* checkOptions("scheduledJob", CatchUp, scheduled, ["name", "cron", "timeout"])
+      const { cron: given, name, timeout } = scheduled
       const { cron, periodMillis } = yield* checkCron(given)
-      const options = { ...rest, period: periodMillis }
-      yield* Effect.andThen(
-        checkJobOptions(options, "scheduledJob"),
-        leaseNameOf("scheduledJob", settings.name, rest.name)
-      )
+      const options = { name, timeout, period: periodMillis }
+      yield* Effect.andThen(checkJobOptions(options, "scheduledJob"), leaseNameOf("scheduledJob", settings.name, name))
       const runs = yield* FiberSet.make()
       // Its own, so that it stops while the services of its job are still open.
       const own = yield* open
-      const tick = (atMillis: number) => FiberSet.run(runs, Effect.exit(runOnce(own, options, job, atMillis)))
-      yield* Effect.forkScoped(atEachTick(cron, tick))
+      const tick = (due: Due, period: number) =>
+        FiberSet.run(runs, Effect.exit(runOnce(own, { ...options, period }, job, due)))
+      yield* Effect.forkScoped(atEachTick({ cron, periodMillis, catchUp }, tick))
     })
   })
 })
 
-const runOnce = <E, R>(jobs: Jobs, options: RunOnceOptions, job: Effect.Effect<unknown, E, R>, atMillis?: number) =>
+const runOnce = <E, R>(jobs: Jobs, options: RunOnceOptions, job: Effect.Effect<unknown, E, R>, due?: Due) =>
   Effect.contextWith((services: Context.Context<Exclude<R, LeaderLease>>) => {
     let aborted: AbortSignal | undefined
     const interrupted = Effect.suspend(() => Effect.fail(new JobInterrupted({ job: options.name })))
@@ -141,7 +144,7 @@ const runOnce = <E, R>(jobs: Jobs, options: RunOnceOptions, job: Effect.Effect<u
         )
         return Effect.raceFirst(untilAborted, own)
       })
-    return jobs.runOnce(options, run, atMillis).pipe(
+    return jobs.runOnce(options, run, due).pipe(
       // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- It fails only as the job does.
       Effect.mapError((error) => error as E | JobInterrupted),
       Effect.catchDefect((defect) =>

@@ -127,7 +127,8 @@ describe("a scheduled job", () => {
     [{ cron: "every day" }, "cron must be"],
     [{ cron: "0 0 30 2 *" }, "cron must be"],
     [{ name: "a b" }, "name"],
-    [{ timeOut: "1s" }, "timeOut"]
+    [{ timeOut: "1s" }, "timeOut"],
+    [{ catchUp: "yes" }, "catchUp"]
   ])("with %j is refused at the start", ([options, message]) =>
     Effect.gen(function* () {
       const layer = Layer.provide(
@@ -138,6 +139,115 @@ describe("a scheduled job", () => {
         Cause.pretty((yield* Effect.exit(Layer.build(layer))).cause),
         new RegExp(`OptionInvalid.*${message as string}`)
       )
+    }).pipe(shared)
+  )
+})
+
+const [minute, hour] = [60_000, 3_600_000]
+
+/** Starts a process whose time of day the test can set. `runs` has that time for each run. */
+const startAlone = Effect.fnUntraced(function* (options, world = { runs: [], aheadMillis: 0 }) {
+  const real = yield* Clock.Clock
+  const millis = () => real.currentTimeMillisUnsafe() + world.aheadMillis
+  const clock = { ...real, currentTimeMillisUnsafe: millis, currentTimeMillis: Effect.sync(millis) }
+  const job = Effect.sync(() => world.runs.push(new Date(millis()).toISOString().slice(8, 16)))
+  const layer = Layer.provideMerge(scheduledJob({ name: "report", ...options }, job), jobsOf("a"))
+  const services = yield* Effect.provideService(Layer.build(layer), Clock.Clock, clock)
+  return Object.assign(world, { run: Effect.provide(Context.add(services, Clock.Clock, clock)) })
+})
+
+const pass = (millis, step = 5000) =>
+  Effect.forEach(Array.from({ length: millis / step }), () => TestClock.adjust(step))
+
+describe("after the clock is set", () => {
+  it.effect.each([
+    ["back", -2 * hour],
+    ["forward", 2 * hour]
+  ])("%s, a job goes on within a minute", ([, change]) =>
+    Effect.gen(function* () {
+      yield* TestClock.setTime(5 * hour)
+      const world = yield* startAlone({ cron: "*/30 * * * * *" })
+      yield* pass(65_000)
+      world.aheadMillis = change
+      world.runs.length = 0
+      yield* pass(minute)
+      assert.isAtLeast(world.runs.length, 1)
+      world.runs.length = 0
+      yield* pass(5 * minute)
+      assert.lengthOf(world.runs, 10)
+    }).pipe(shared)
+  )
+
+  it.effect("back, a call of runOnce waits no longer for a lease that is held, and the next call runs", () =>
+    Effect.gen(function* () {
+      yield* TestClock.setTime(5 * hour)
+      const world = yield* startAlone({ cron: "0 0 1 1 *" })
+      const once = (job) => world.run(ScheduledJobs.use((jobs) => jobs.runOnce({ name: "sum", period: "1m" }, job)))
+      yield* Effect.forkChild(once(Effect.sleep(3 * minute)))
+      yield* pass(minute, 500)
+      const waiting = yield* Effect.forkChild(once(Effect.void))
+      yield* pass(1000, 500)
+      world.aheadMillis = -2 * hour
+      yield* pass(90_000, 500)
+      assert.strictEqual(waiting.pollUnsafe()?.value, "skipped")
+      yield* pass(minute, 500)
+      const next = yield* Effect.forkChild(once(Effect.void))
+      yield* pass(2000, 500)
+      assert.strictEqual(next.pollUnsafe()?.value, "here")
+    }).pipe(shared)
+  )
+})
+
+it.effect.each([
+  ["30 2 * * *", ["31T00:30", "31T01:30"]],
+  ["0,55 2 * * *", ["31T00:00", "31T00:55", "31T01:00", "31T01:55"]]
+])("a Cron of %s that names both of a repeated hour runs all its ticks, once", ([expression, expected]) =>
+  Effect.gen(function* () {
+    yield* TestClock.setTime(Date.parse("2027-10-30T23:59:00Z"))
+    const cron = Cron.parseUnsafe(expression, "Europe/Berlin", { onDstOverlap: "both" })
+    const world = yield* startAlone({ cron })
+    yield* startAlone({ cron }, world)
+    yield* pass(3 * hour, 20_000)
+    assert.deepStrictEqual(world.runs, expected)
+  }).pipe(shared)
+)
+
+describe("a job that catches up", () => {
+  /** 1 January 1970 was a Thursday. */
+  const weekdays = "0 3 * * 1-5"
+  const day = 24 * hour
+  const runFrom = (millis, options, world) =>
+    Effect.scoped(
+      Effect.all([
+        TestClock.setTime(millis),
+        startAlone({ cron: weekdays, ...options }, world),
+        startAlone({ cron: weekdays, ...options }, world),
+        pass(2 * minute)
+      ])
+    )
+
+  it.effect.each([
+    ["runs once after several missed ticks", 6.5 * day, true, ["07T12:00"]],
+    ["runs Friday's tick on Sunday", 3.5 * day, true, ["04T12:00"]],
+    ["does not run if it has missed nothing", 0.9 * day, true, []],
+    ["is not the default", 6.5 * day, undefined, []]
+  ])("%s", ([, restartMillis, catchUp, expected]) =>
+    Effect.gen(function* () {
+      const world = { runs: [], aheadMillis: 0 }
+      yield* runFrom(3 * hour - minute, { catchUp }, world)
+      yield* runFrom(restartMillis, { catchUp }, world)
+      yield* runFrom(restartMillis + hour, { catchUp }, world)
+      assert.deepStrictEqual(world.runs, ["01T03:00", ...expected])
+    }).pipe(shared)
+  )
+
+  it.effect("runs the latest tick after its machine has slept", () =>
+    Effect.gen(function* () {
+      const world = yield* startAlone({ cron: weekdays, catchUp: true })
+      yield* pass(minute)
+      world.aheadMillis = 3.5 * day
+      yield* pass(minute)
+      assert.deepStrictEqual(world.runs, ["04T12:01"])
     }).pipe(shared)
   )
 })

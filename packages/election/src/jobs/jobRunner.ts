@@ -9,7 +9,7 @@ import { untilKnown } from "../leadership/untilKnown.ts"
 import { LeaseStore } from "../stores/LeaseStore.ts"
 import { bareLeaseElection } from "../strategies/lease/LeaseElection.ts"
 import { type Ending, signed } from "./core/runs.ts"
-import type { Tick } from "./core/ticks.ts"
+import type { Due, Tick } from "./core/ticks.ts"
 import { findRecorded, type NotRun, recordOutcome } from "./recordTick.ts"
 import { makeTick } from "./runTick.ts"
 import { runTick } from "./runTick.ts"
@@ -84,12 +84,9 @@ export const makeJobRunner = Effect.fnUntraced(function* (settings: RunnerSettin
     name: string,
     period: Duration.Duration,
     job: Job,
-    { atMillis, timeout }: { readonly atMillis?: number | undefined; readonly timeout?: Duration.Duration | undefined }
+    { due, timeout }: { readonly due?: Due | undefined; readonly timeout?: Duration.Duration | undefined }
   ) {
-    const tick = signed(
-      { ...(yield* makeTick(name, period)), ...(atMillis !== undefined && { atMillis }) },
-      settings.self
-    )
+    const tick = signed({ ...(yield* makeTick(name, period)), ...due }, settings.self)
     if (Deferred.isDoneUnsafe(stopped)) return yield* report(tick, leftToOthers)
     const lease = makeTickLease(name, settings.lease)
     const call: Call = {

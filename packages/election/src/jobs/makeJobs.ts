@@ -4,6 +4,7 @@ import { Duration, Effect } from "effect"
 import { shareProof } from "../deaths/sharedProof.ts"
 import { LeaseStore } from "../stores/LeaseStore.ts"
 import { leaseProofTerms } from "../strategies/lease/holderDeaths.ts"
+import type { Due } from "./core/ticks.ts"
 import { checkJobOptions, leaseNameOf, type RunOnceOptions } from "./jobOptions.ts"
 import { type Job, makeJobRunner, type RunnerSettings } from "./jobRunner.ts"
 import { readJobStatus } from "./jobStatus.ts"
@@ -12,15 +13,15 @@ import { readJobStatus } from "./jobStatus.ts"
 export const jobsWitness = ({ lease }: Pick<RunnerSettings, "lease">) =>
   LeaseStore.use((store) => shareProof(leaseProofTerms(store, Duration.toMillis(lease))))
 
-/** `atMillis` is the time of day at which the tick was due, if that is not now. */
+/** Without `due`, a tick is due now. */
 export const makeJobs = Effect.fnUntraced(function* (settings: RunnerSettings & { readonly name: string }) {
   const store = yield* LeaseStore
   const runner = yield* makeJobRunner(settings)
   return {
-    runOnce: Effect.fnUntraced(function* (given: RunOnceOptions, job: Job, atMillis?: number) {
+    runOnce: Effect.fnUntraced(function* (given: RunOnceOptions, job: Job, due?: Due) {
       const { name, now = false, period, timeout } = yield* checkJobOptions(given)
       const leaseName = yield* leaseNameOf("runOnce", settings.name, name)
-      return yield* runner.runOnce(leaseName, now ? Duration.zero : period, job, { timeout, atMillis })
+      return yield* runner.runOnce(leaseName, now ? Duration.zero : period, job, { timeout, due })
     }),
     status: (name: string) =>
       leaseNameOf("status", settings.name, name).pipe(

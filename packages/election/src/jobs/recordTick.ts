@@ -22,9 +22,9 @@ const judge = Effect.fnUntraced(function* (tick: Tick) {
   const entry = isManual(tick) ? { ...tick, job: manualEntryOf(tick.job) } : asRecorded(ticks, tick)
   const record = { ticks: [...ticks.filter(({ job }) => job !== entry.job), entry] }
   if (verdict !== "done") return { verdict, settled: undefined, replace, record }
-  yield* warnOfChangedPeriod(ticks, tick)
+  if (tick.isPast !== true) yield* warnOfChangedPeriod(ticks, tick)
   const settled: NotRun =
-    isOvertaken(ticks, tick) && !hasRun(yield* readRuns(tick.job), tick)
+    tick.isPast !== true && isOvertaken(ticks, tick) && !hasRun(yield* readRuns(tick.job), tick)
       ? skipped("a later tick has run, and the store shows no run of this tick")
       : { _tag: "Elsewhere" }
   return { verdict, settled, replace, record }

@@ -7,7 +7,7 @@ import { LeaderLease, LeadershipLost } from "../leadership/LeaderLease.ts"
 import { untilKnown } from "../leadership/untilKnown.ts"
 import type { LeaseStore } from "../stores/LeaseStore.ts"
 import type { Ending, Runs } from "./core/runs.ts"
-import { isManual, type Tick } from "./core/ticks.ts"
+import { isManual, lifetimeOf, type Tick } from "./core/ticks.ts"
 import { type Opened, readRuns } from "./jobNotes.ts"
 import { findRecorded, type NotRun, recordOutcome, recordTick } from "./recordTick.ts"
 import type { NextPoll } from "./sharedPolls.ts"
@@ -124,7 +124,9 @@ const watch = Effect.fnUntraced(function* <A extends Ending, E>(
     // Counted in pauses, so that a stall of this process does not pass for a holder that kept renewing.
     heldMillis = present && (yield* explainWait) === undefined ? heldMillis + pauseMillis : 0
     const mayChange = (present ? heldMillis : downMillis) <= Duration.toMillis(lease.length) + pollMillis.max
-    const isOver = (yield* Clock.currentTimeMillis) - tick.atMillis >= tick.periodMillis
+    // By either clock, because the time of day may have been set back.
+    const isOver =
+      Math.max((yield* Clock.currentTimeMillis) - tick.atMillis, nowMillis - beganAtMillis) >= lifetimeOf(tick)
     if (!isOver || (mayChange && (isManual(tick) || isQueued?.() !== true))) continue
     return {
       _tag: "Skipped",

@@ -29,7 +29,17 @@ export interface Tick {
   readonly id: string
   /** In a recorded tick: how long before its time it came. */
   readonly earlyMillis?: number
+  /** How long it may wait to run, if that is not its period. It is not recorded. */
+  readonly lastsMillis?: number
+  /** It passed before this process started. It is due only after an earlier tick of the record. This is not recorded. */
+  readonly isPast?: boolean
 }
+
+/** What a schedule knows of a tick. */
+export type Due = Pick<Tick, "atMillis" | "isPast" | "lastsMillis">
+
+/** How long a tick may wait to run. */
+export const lifetimeOf = ({ lastsMillis, periodMillis }: Tick): number => lastsMillis ?? periodMillis
 
 /** Whether an operator has asked for this run. It uses up no tick of the schedule. */
 export const isManual = ({ periodMillis }: Tick): boolean => periodMillis === 0
@@ -41,7 +51,7 @@ export const manualEntryOf = (job: string): string => `${job}#manual`
  * - `due`: record the tick, then run the job.
  * - `dueDespiteFuture`: the same, but the last tick lies in the future, so a clock is or was wrong.
  * - `done`: this tick or a later one is recorded.
- * - `expired`: the tick has not run, and is a period old.
+ * - `expired`: the tick has not run, and its lifetime is over.
  */
 export type Verdict = "due" | "dueDespiteFuture" | "done" | "expired"
 
@@ -51,8 +61,8 @@ export const judgeTick = (record: ReadonlyArray<Tick>, tick: Tick, nowMillis: nu
   const halfMillis = tick.periodMillis / 2
   const isCovered = last !== undefined && last.id !== tick.id && !isBefore(onTime(last, tick), tick)
   const isFuture = isCovered && last.atMillis >= Math.max(tick.atMillis, nowMillis) + halfMillis
-  if (isCovered && !isFuture) return "done"
-  if (nowMillis - tick.atMillis >= tick.periodMillis) return "expired"
+  if (tick.isPast === true ? isCovered || last === undefined : isCovered && !isFuture) return "done"
+  if (nowMillis - tick.atMillis >= lifetimeOf(tick)) return "expired"
   return isFuture ? "dueDespiteFuture" : "due"
 }
 
