@@ -78,8 +78,13 @@ export class ChannelEnd implements Peer {
   /** Says that the reader has taken this data, so that the other end may send more. */
   markRead(value: Encoded): void {
     this.#readBytes += costOf(value)
-    if (this.#readBytes < windowBytes / 2) return
+    if (this.#readBytes >= windowBytes / 2) this.giveCredit()
+  }
+
+  /** Gives credit now for all that has been read, which also shows that the reader is still there. */
+  giveCredit(): void {
     const bytes = this.#readBytes
+    if (bytes === 0) return
     this.#readBytes = 0
     this.peer?.receive({ _tag: "Credit", bytes })
   }

@@ -96,6 +96,7 @@ export interface CallerOptions extends ShardCallOptions {
 export interface Caller extends Finishing {
   /** The number of shards. */
   readonly count: number
+  readonly clock: Clock.Clock
   /** Starts a call, and returns how to abort it. `onResult` is called once, possibly before this returns. */
   readonly call: <Answer>(
     key: string,
@@ -178,6 +179,7 @@ export const makeCaller = Effect.fnUntraced(function* (route: Route) {
 
   return {
     count: route.count,
+    clock,
     call: (key, question, options, given) => {
       // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- The type of answers is the user's promise.
       const onResult = given as Recipient["onResult"]

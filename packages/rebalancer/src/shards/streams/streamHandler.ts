@@ -1,4 +1,6 @@
 /** The owner's end of a stream: it takes items from the user's generator while the reader has room for them. */
+import { monotonicMillisOf } from "@coterie/membership"
+import { type Alarm, makeAlarm, nextBeat } from "@coterie/membership/internal/alarm"
 import { type Context, Stream } from "effect"
 
 import { ownerLost } from "../calls/Attempt.ts"
@@ -9,6 +11,7 @@ import { handlerSpanOptions } from "../calls/spans.ts"
 import { untilNextTurn } from "../calls/turnTimer.ts"
 import { decodeAnnotated, decodeValue, type Encoded, encodeValue } from "../calls/values.ts"
 import type { ShardQuestion, ShardSubscription } from "../model/ShardQuestion.ts"
+import { stallBeatMillis, ownerStallMillis } from "./stalls.ts"
 
 /** The argument of a generator of `runShards`. When the shard moves, the next owner gets it again. */
 export interface StreamCall<Question, Item> extends ShardSubscription<Question, Item> {
@@ -39,7 +42,7 @@ export const streamHandler =
       if (isClosed) return
       // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- The types of questions and items are the user's promise.
       const call = { ...subscriptionOf(asked, earlier, end, readsNotes), signal } as StreamCall<Question, Item>
-      await sendItems(generate(call)[Symbol.asyncIterator](), { end, run, signal })
+      await sendItems(generate(call)[Symbol.asyncIterator](), { close, end, run, signal })
     }
     const end = new ChannelEnd((payload) => {
       if (payload._tag !== "End") earlier[payload._tag] = payload.value
@@ -109,17 +112,30 @@ const subscriptionOf = (
   }
 })
 
-const sendItems = async (
-  items: AsyncIterator<unknown>,
-  { end, run, signal }: { readonly end: ChannelEnd; readonly run: HandlerRun; readonly signal: AbortSignal }
-): Promise<void> => {
+interface Sending {
+  readonly close: () => void
+  readonly end: ChannelEnd
+  readonly run: HandlerRun
+  readonly signal: AbortSignal
+}
+
+const sendItems = async (items: AsyncIterator<unknown>, { close, end, run, signal }: Sending): Promise<void> => {
+  let stall: Alarm | undefined
   // Not `for await`, which could end the generator only after its next item. Nobody is left to hear of an error in its clean-up.
   const endItems = async () => items.return?.()
-  signal.addEventListener("abort", () => void endItems().catch(() => undefined))
+  signal.addEventListener("abort", () => {
+    stall?.clear()
+    void endItems().catch(() => undefined)
+  })
   for (;;) {
     const next = await items.next()
     if (next.done === true) return run.answer(null)
-    for (let room = end.untilRoom(); room !== undefined; room = end.untilRoom()) await room
+    for (let room = end.untilRoom(); room !== undefined && !signal.aborted; room = end.untilRoom()) {
+      stall ??= makeAlarm(run.clock, close)
+      stall.set(nextBeat(monotonicMillisOf(run.clock) + ownerStallMillis, stallBeatMillis))
+      await room
+      stall.clear()
+    }
     if (signal.aborted) return
     try {
       end.send({ _tag: "Data", value: encodeValue(next.value) })

@@ -1,4 +1,6 @@
-/** The reader's end of a stream. It opens the stream again whenever its owner is lost. */
+/** The reader's end of a stream. It opens the stream again whenever its owner is lost, and after a stall. */
+import { monotonicMillisOf } from "@coterie/membership"
+import { type Alarm, makeAlarm, nextBeat } from "@coterie/membership/internal/alarm"
 import { unknownAmong } from "@coterie/membership/internal/options"
 import { Effect, Result, Stream } from "effect"
 
@@ -10,6 +12,7 @@ import { copyValue, decodeAnnotated, decodeValue, type Encoded } from "../calls/
 import { ShardCallFailed } from "../model/ShardCallFailed.ts"
 import type { ShardStreamOptions } from "../model/ShardQuestion.ts"
 import type { ShardsService } from "../model/ShardsService.ts"
+import { readerStallMillis, stallBeatMillis } from "./stalls.ts"
 
 /** Options of one stream: the third argument of `subscribe`. */
 export interface SubscribeOptions extends ShardStreamOptions<() => unknown> {
@@ -104,7 +107,7 @@ interface Progress {
 
 /**
  * `items` have arrived, and the reader has not taken them. Opening leads to Open, and Open to Reopening and back; any
- * of them can end.
+ * of them can end. Open also leads to Stalled, and that to Reopening once the reader has taken its items.
  */
 type State = { readonly progress: Progress } & (
   | { readonly _tag: "Opening" | "Reopening"; abort?: () => void }
@@ -114,6 +117,7 @@ type State = { readonly progress: Progress } & (
       readonly end: ChannelEnd
       readonly items: Array<Encoded>
     }
+  | { readonly _tag: "Stalled"; readonly abort?: undefined; readonly items: Array<Encoded> }
   | { readonly _tag: "Ended"; readonly result: CallResult; readonly items: Array<Encoded> }
 )
 
@@ -127,10 +131,16 @@ class Subscription<Item> implements AsyncIterator<Item> {
   #state: State = { _tag: "Opening", progress: { untoldReopenings: 0 } }
   /** Calls of `next` that wait for a change. */
   readonly #waiting: Array<() => void> = []
+  /** Rings at each beat while items wait for the reader. */
+  readonly #stallCheck: Alarm
+  #isStallCheckSet = false
+  /** The beats since the reader last took an item. */
+  #idleBeats = 0
 
   constructor(caller: Caller, request: Request) {
     this.#caller = caller
     this.#request = request
+    this.#stallCheck = makeAlarm(caller.clock, () => this.#checkStall())
     request.options.signal?.addEventListener("abort", this.#abort)
     this.#call("Opening")
   }
@@ -147,7 +157,8 @@ class Subscription<Item> implements AsyncIterator<Item> {
         const item = "items" in state ? state.items.shift() : undefined
         if (item !== undefined) return { done: false, value: this.#take(item) }
         if (state._tag === "Ended") return Result.getOrThrow(Result.map(state.result, () => done))
-        await new Promise<void>((resolve) => this.#waiting.push(resolve))
+        if (state._tag === "Stalled") this.#call("Reopening")
+        else await new Promise<void>((resolve) => this.#waiting.push(resolve))
       }
     } catch (thrown) {
       await this.return()
@@ -171,6 +182,7 @@ class Subscription<Item> implements AsyncIterator<Item> {
   #take(item: Encoded): Item {
     const state = this.#state
     state.progress.last = item
+    this.#idleBeats = 0
     if (state._tag === "Open") state.end.markRead(item)
     const decode = this.#request.question instanceof Annotated ? decodeAnnotated : decodeValue
     // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- The type of items is the user's promise.
@@ -188,7 +200,7 @@ class Subscription<Item> implements AsyncIterator<Item> {
       key,
       question,
       { timeout, signal: options.signal, channel, lost: this.#lost, onOwnerLost: () => this.#call("Reopening") },
-      (result) => this.#end(result)
+      (result) => this.#state._tag === "Stalled" || this.#end(result)
     )
   }
 
@@ -211,7 +223,23 @@ class Subscription<Item> implements AsyncIterator<Item> {
     if (payload._tag === "Position") state.progress.position = payload.value
     if (payload._tag !== "Data") return
     state.items.push(payload.value)
+    if (this.#waiting.length === 0 && !this.#isStallCheckSet) this.#setStallCheck()
     this.#wake()
+  }
+
+  #setStallCheck(): void {
+    this.#isStallCheckSet = true
+    this.#stallCheck.set(nextBeat(monotonicMillisOf(this.#caller.clock), stallBeatMillis))
+  }
+
+  #checkStall(): void {
+    const state = this.#state
+    this.#isStallCheckSet = false
+    if (state._tag !== "Open" || state.items.length === 0) return
+    state.end.giveCredit()
+    if (this.#idleBeats++ * stallBeatMillis < readerStallMillis) return this.#setStallCheck()
+    this.#state = { _tag: "Stalled", progress: state.progress, items: state.items }
+    state.abort?.()
   }
 
   #end(result: CallResult): void {
@@ -222,6 +250,7 @@ class Subscription<Item> implements AsyncIterator<Item> {
       result,
       items: "items" in state ? state.items : []
     }
+    this.#stallCheck.clear()
     this.#request.options.signal?.removeEventListener("abort", this.#abort)
     this.#wake()
   }

@@ -1,6 +1,8 @@
 import { performance } from "node:perf_hooks"
 import { setImmediate as nextTurn } from "node:timers/promises"
 
+import { Clock, Effect } from "effect"
+import { TestClock } from "effect/testing"
 import { expect, it, onTestFinished, vi } from "vitest"
 
 import { streamHandler } from "../../../src/shards/streams/streamHandler.ts"
@@ -36,3 +38,22 @@ it("a stream that is closed while it waits for its turn does not start", async (
   await vi.waitFor(() => expect(started).toContain("199"), 60_000)
   expect(started).not.toContain("100")
 })
+
+it("the owner closes a stream whose reader's process gives no credit, as when that is paused", () =>
+  Effect.gen(function* () {
+    const replies = []
+    let hasEnded = false
+    const handler = streamHandler(async function* () {
+      try {
+        for (;;) yield "x".repeat(100_000)
+      } finally {
+        hasEnded = true
+      }
+    })
+    handler({ key: "hall" }, { ...run, clock: yield* Clock.Clock, end: ({ code }) => replies.push(code) })
+    const pass = (time) => Effect.all([Effect.promise(() => nextTurn()), TestClock.adjust(time)])
+    yield* Effect.replicateEffect(pass("6 seconds"), 10)
+    expect(replies).toEqual([])
+    yield* Effect.replicateEffect(pass("6 seconds"), 10)
+    expect([replies, hasEnded]).toEqual([["ownerLost"], true])
+  }).pipe(Effect.provide(TestClock.layer()), Effect.runPromise))
