@@ -2,7 +2,7 @@
  * The routes of the built-in features as one typed contract, for users' clients. The agent itself serves what its
  * features add to `Routes`.
  */
-import { ShardsGroup } from "@coterie/rebalancer/internal/ShardsApi"
+import { EntityCloseGroup, ShardsGroup } from "@coterie/rebalancer/internal/ShardsApi"
 import { Schema } from "effect"
 
 import { apiOf, joinGroups } from "./api/apiOf.ts"
@@ -67,6 +67,7 @@ export const AgentApi = apiOf(
   KeyringGroup,
   steering,
   ShardsGroup,
+  EntityCloseGroup,
   DecommissionGroup,
   QuorumGroup,
   RestartApi,

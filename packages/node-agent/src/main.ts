@@ -12,7 +12,7 @@ const byTask: CommandsByTask = {
   "Inspect the cluster": ["status", "engine", "members", "events", "history", "why", "sql"],
   "Run replicated groups": ["group", "replicas", "accept-disk"],
   "Place leaders": ["groups", "decisions", "rtt", "locality"],
-  "Balance slots and shards": ["rebalance", "shards", "shard"],
+  "Balance slots and shards": ["rebalance", "shards", "shard", "entities", "entity"],
   "Hold things in place": ["pin", "unpin", "pause", "resume"],
   "Take nodes out": ["drain", "undrain", "replace", "decommission", "recommission", "recover-quorum"],
   "About this program": ["help", "version", "completion"]

@@ -6,12 +6,14 @@ import { useReading } from "./data/reading.ts"
 import { Card, Empty } from "./parts/Card.tsx"
 import { Frame, Guarded } from "./parts/Frame.tsx"
 import { Verdict } from "./parts/Verdict.tsx"
+import { useEntities } from "./shards/Entities.tsx"
 import { Space, problemsOf } from "./shards/Space.tsx"
 
 const Page = () => {
   const shards = useReading<ShardsReport>("v1/shards", 2000)
   const spaces = shards.data?.spaces ?? []
-  const problemCount = spaces.flatMap(problemsOf).length
+  const troubledKinds = useEntities().data?.kinds.filter(({ troubled }) => troubled.length > 0) ?? []
+  const problemCount = spaces.flatMap(problemsOf).length + troubledKinds.length
   const isCoordinated = shards.failure === undefined || shards.failure.status === 0
   const isSettled = spaces.every((space) => space.isSettled)
   const [tone, headline] = !isCoordinated

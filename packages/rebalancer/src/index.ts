@@ -73,6 +73,8 @@ export { countMoves, reportPendingMoves, reportPlan, reportPlanning } from "./sw
 export { RebalancerOptions, type RebalancerOptionsInput } from "./sweep/RebalancerOptions.ts"
 export { readReplay, writeReplay } from "./planner/Replay.ts"
 export { ShardCallFailed, type ShardCallFailure } from "./shards/model/ShardCallFailed.ts"
+export { EntityList, EntitySelection, EntityStanding } from "./shards/model/entityReports.ts"
+export type { EntityDirectory } from "./shards/node/entityDirectory.ts"
 export { ShardDirectory } from "./shards/node/ShardDirectory.ts"
 export {
   DirectoryUnavailable,

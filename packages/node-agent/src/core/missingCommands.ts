@@ -24,7 +24,7 @@ export const featureOfCommand: ReadonlyMap<string, string> = new Map(
     rebalancer: ["rebalance"],
     replicas: ["replicas", "group", "why replicas"],
     restart: ["restart"],
-    shards: ["shards", "shard", "pin shard", "unpin shard"],
+    shards: ["shards", "shard", "pin shard", "unpin shard", "entities", "entity"],
     slots: ["why shard", "why node", "pin slot", "unpin slot"],
     sql: ["sql"]
   }).flatMap(([feature, commands]) => commands.map((command) => [command, feature] as const))

@@ -135,6 +135,16 @@ export const agentCases = [
     [{ name: "rooms", shards: 4, unowned: 4, processes: [{ node: "b", capacity: 1, condition: "draining" }] }],
     "4 of the 4 shards of rooms have no owner, because every node that can run them is draining (b)"
   ],
+  [
+    "entities.stuck",
+    [{ name: "rooms", troubled: [{ key: "ann", owner: "a", problem: { kind: "stuck", detail: "Join hung" } }] }],
+    'key "ann" of rooms is stuck on a: Join hung'
+  ],
+  [
+    "entities.failing",
+    [{ name: "rooms", troubled: [{ key: "a\nb", owner: "a", problem: { kind: "failing", activity: "alarm" } }] }],
+    String.raw`key "a\u000ab" of rooms is failing on a`
+  ],
   ["shards.cannotAddOrDrop", planned({ drops: [{ node: "a", shard: 7 }] }), "cannot drop shard 7 on a"],
   ["replicas.noCoordinator", "no leader", "no leader"],
   ["replicas.hostFailing", round({}, {}, { problem: "its disk is full" }), "its disk is full"],

@@ -9,6 +9,7 @@ import { Card } from "../parts/Card.tsx"
 import { amount, byName, counted, duration, largest, sentence, whole } from "../parts/format.ts"
 import { Bar, Name, Note, State } from "../parts/marks.tsx"
 import { type Column, Table } from "../parts/Table.tsx"
+import { Entities } from "./Entities.tsx"
 import { FindShard } from "./FindShard.tsx"
 
 type Process = ShardSpace["processes"][number]
@@ -41,6 +42,7 @@ export const Space = ({ from, space }: { readonly space: ShardSpace; readonly fr
         keyOf={({ node }) => node}
         columns={columnsOf(shown, current?.shards, (shard) => setWanted(String(shard)))}
       />
+      <Entities space={space.name} />
       <div class="halves">
         <Arrivals space={shown} />
         <FindShard space={space.name} count={space.shards} wanted={wanted} onWanted={setWanted} />

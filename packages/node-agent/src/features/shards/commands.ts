@@ -54,6 +54,53 @@ export const shardCommand = Command.make("shard", oneShard, (wanted) =>
   })
 )
 
+const entitiesModule = () => import("./cli/entities.ts")
+
+/** `coterie entities` */
+export const entitiesCommand = Command.make(
+  "entities",
+  {
+    name: Argument.String("name").pipe(Argument.withDescription("List the keys of this kind only"), Argument.optional),
+    limit: Flag.Int("limit").pipe(
+      Flag.withAlias("n"),
+      Flag.withDescription("Maximum number of keys in each list, 1 to 100 (default 10)"),
+      Flag.withDefault(10),
+      Flag.filter(
+        (count) => count >= 1 && count <= 100,
+        (count) => `expected 1 to 100, got ${count}`
+      )
+    ),
+    watch
+  },
+  ({ limit, name, watch }) => showing(watch, entitiesModule, ({ showEntities }) => showEntities(name, limit))
+).pipe(
+  withHelp({
+    description: "List the keys whose entities are stuck, failing or busiest, with their owners",
+    uses: readFlags,
+    examples: { "coterie entities": "Find a stuck key" }
+  })
+)
+
+/** `coterie entity` */
+export const entityCommand = Command.make(
+  "entity",
+  {
+    key: oneShard.key,
+    space: oneShard.space,
+    close: onOff("close", "Close the entity so that it is built again; it loses its memory")
+  },
+  (wanted) => asking(entitiesModule, ({ showEntity }) => showEntity(wanted))
+).pipe(
+  withHelp({
+    description: "Show the age, queue, running method, deadline and last error of a key's entity, or close it",
+    uses: readFlags,
+    examples: {
+      "coterie entity room-17": "Show what a key is doing",
+      "coterie entity room-17 --close": "Interrupt a stuck key, and have it rebuilt"
+    }
+  })
+)
+
 /** `coterie pin shard` */
 export const pinShardCommand = Command.make("shard", { ...oneShard, node: memberArgument }, ({ node, ...wanted }) =>
   asking(

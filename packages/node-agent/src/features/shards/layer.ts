@@ -4,7 +4,8 @@ import { listed } from "@coterie/election/rules"
 import { PeerCalls } from "@coterie/membership"
 import { DirectoryUnavailable, ShardDirectory, type ShardSpace } from "@coterie/rebalancer"
 import { shardsHandlers } from "@coterie/rebalancer/api/shardsHandlers"
-import { ShardsGroup } from "@coterie/rebalancer/internal/ShardsApi"
+import { closeHandlers } from "@coterie/rebalancer/internal/closeHandlers"
+import { EntityCloseGroup, ShardsGroup } from "@coterie/rebalancer/internal/ShardsApi"
 import { Context, Effect, Layer } from "effect"
 import { HttpApiMiddleware } from "effect/http-api"
 
@@ -27,11 +28,13 @@ export const shardsLayer = (config: RuntimeConfig) =>
       const directory = yield* openDirectory(config)
       if (directory !== undefined) yield* reportFailures(directory)
       yield* (yield* Health).addReadinessCheck("shards", areReady(directory))
-      const handlers = Layer.provide(shardsHandlers, [
+      const withDirectory = Layer.provide([
         Layer.succeed(ShardDirectory, directory ?? noDirectory),
         HttpApiMiddleware.layerProblemDetails({ includeDetails: true })
       ])
-      yield* (yield* Routes).add({ group: ShardsGroup, handlers })
+      const routes = yield* Routes
+      yield* routes.add({ group: ShardsGroup, handlers: withDirectory(shardsHandlers) })
+      yield* routes.add({ group: EntityCloseGroup, handlers: withDirectory(closeHandlers) })
       yield* serve(ShardPinsApi, {
         pinShard: ({ params, payload: { node } }) =>
           Effect.andThen(checkShardPin(directory, { ...params, node }), override({ _tag: "pin", ...params, node })),
@@ -101,7 +104,8 @@ const unavailable = Effect.fail(
 const noDirectory: ShardDirectory["Service"] = {
   spaces: unavailable,
   list: () => unavailable,
-  explain: () => unavailable
+  explain: () => unavailable,
+  entities: { list: () => unavailable, inspect: () => unavailable, close: () => unavailable }
 }
 
 /** The shards that a member's own process runs, by name. */

@@ -5,7 +5,7 @@ import { HttpApiBuilder, HttpApiMiddleware } from "effect/http-api"
 
 import type { DirectoryUnavailable, ShardsUnknown } from "../model/shardReports.ts"
 import { ShardDirectory } from "../node/ShardDirectory.ts"
-import { CoordinatorUnavailable, NoSuchShards, ShardsApi } from "./ShardsApi.ts"
+import { CoordinatorUnavailable, keyProblemOf, NoSuchShards, ShardsApi } from "./ShardsApi.ts"
 
 /** Handles the group `shards` of an API called `coterie`. */
 export const shardsHandlers = HttpApiBuilder.group(ShardsApi, "shards", (handlers) =>
@@ -21,6 +21,16 @@ export const shardsHandlers = HttpApiBuilder.group(ShardsApi, "shards", (handler
         directory.list({ space, order, from, limit }).pipe(
           Effect.map((listed) => ({ schema: "shard-list/v1" as const, ...listed })),
           Effect.mapError(problemOf)
+        ),
+      entities: ({ query: { busiest, limit = 20, ...named } }) =>
+        directory.entities.list({ ...named, limit, busiest: busiest === "true" }).pipe(
+          Effect.map((listed) => ({ schema: "entities/v1" as const, ...listed })),
+          Effect.mapError(problemOf)
+        ),
+      entity: ({ query }) =>
+        directory.entities.inspect(query).pipe(
+          Effect.map((entity) => ({ schema: "entity/v1" as const, ...entity })),
+          Effect.mapError(keyProblemOf)
         ),
       explain: ({ query: { key, shard, space } }) => {
         const which = shard === undefined ? key !== undefined && { key } : { shard }

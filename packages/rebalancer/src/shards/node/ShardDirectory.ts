@@ -18,6 +18,7 @@ import type {
   ShardsUnknown,
   ShardWanted
 } from "../model/shardReports.ts"
+import type { EntityDirectory } from "./entityDirectory.ts"
 import { makeDirectory } from "./makeDirectory.ts"
 
 /** Tells which process owns each shard. */
@@ -31,6 +32,8 @@ export class ShardDirectory extends Context.Service<
      * drains.
      */
     readonly local?: Effect.Effect<ReadonlyArray<{ readonly name: string; readonly isReady: boolean }>>
+    /** The entities of those shards. */
+    readonly entities: EntityDirectory
     /** The shards of one name, in pages. */
     list(selection: ShardSelection): Effect.Effect<ShardList, DirectoryUnavailable | ShardsUnknown>
     /** Why a shard is where it is. */

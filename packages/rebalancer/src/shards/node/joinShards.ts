@@ -12,6 +12,7 @@ import { makeOwnerLookup } from "../calls/ownerLookup.ts"
 import { clockDrift } from "../core/timing.ts"
 import { hostShards } from "../host/hostShards.ts"
 import { ownedCount } from "../host/leaveShards.ts"
+import { HostedEntities } from "../model/HostedEntities.ts"
 import type { ShardsOptions } from "../model/ShardsOptions.ts"
 import { announceCopies } from "../standbys/announceCopies.ts"
 import { hostWork, type ShardCode } from "../standbys/hostWork.ts"
@@ -34,7 +35,9 @@ export const joinShards = Effect.fnUntraced(function* <State, R, R2>(
     yield* Effect.logWarning(
       `the coordinator ignores the interval of the shards ${name}, because it uses that of the first kind or ShardDirectory in this process. Give them all the same interval, or start these shards first`
     )
-  const hosted = yield* hostWork({ ...options, self: election.self, leaseMillis: timing.leaseMillis }, code)
+  const hosted = yield* hostWork({ ...options, self: election.self, leaseMillis: timing.leaseMillis }, code).pipe(
+    Effect.provideService(HostedEntities, node.entities)
+  )
   const { copies, work } = hosted
   const host = yield* hostShards(
     {

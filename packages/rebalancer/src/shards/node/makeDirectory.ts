@@ -5,6 +5,7 @@ import { Effect, Predicate, Schema } from "effect"
 import type { DirectoryAnswer } from "../model/directoryMessages.ts"
 import { DirectoryUnavailable, type ShardSelection, type ShardWanted } from "../model/shardReports.ts"
 import { ShardsOptions } from "../model/ShardsOptions.ts"
+import { entityDirectory } from "./entityDirectory.ts"
 import { nodeShards } from "./nodeShards.ts"
 import { timingOf } from "./timingOf.ts"
 
@@ -14,7 +15,7 @@ const Options = Schema.Struct({ interval: ShardsOptions.fields.interval })
 export const makeDirectory = Effect.fnUntraced(function* (options: { readonly interval?: TimeInput }) {
   const { interval } = yield* checkOptions("ShardDirectory", Options, options)
   const node = yield* nodeShards(yield* timingOf({ interval }))
-  return {
+  const shards = {
     local: Effect.sync(() => Array.from(node.local, ([name, { isReady }]) => ({ name, isReady: isReady() }))),
     spaces: node.describe({ _tag: "Spaces" }).pipe(
       Effect.flatMap(expect("Spaces")),
@@ -33,6 +34,7 @@ export const makeDirectory = Effect.fnUntraced(function* (options: { readonly in
         Effect.map(({ explanation }) => explanation)
       )
   }
+  return { ...shards, entities: entityDirectory(shards, node.entityOwners) }
 })
 
 const expect =

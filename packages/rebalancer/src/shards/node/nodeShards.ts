@@ -14,8 +14,10 @@ import type { ShardTiming } from "../coordinator/core/coordinatorState.ts"
 import { describeShards } from "../coordinator/describeShards.ts"
 import type { Answer, Ask, Renewal } from "../core/messages.ts"
 import { describeCall, type DirectoryAnswer, type DirectoryQuestion } from "../model/directoryMessages.ts"
+import type { HostedEntities } from "../model/HostedEntities.ts"
 import { askCall, countDropped, endedCall, renewCall } from "../model/shardMessages.ts"
 import { DirectoryUnavailable, type ShardsUnknown } from "../model/shardReports.ts"
+import { type EntityOwners, serveEntityReports } from "./serveEntityReports.ts"
 import { offerProof, witnessRuns } from "./witnessRuns.ts"
 
 /** The shards of one name in this process, as other nodes reach them. */
@@ -40,6 +42,9 @@ export interface NodeShards {
   readonly open: (name: string, space: LocalShardSet) => Effect.Effect<void, never, Scope.Scope>
   /** The shards that are open here, by name. */
   readonly local: ReadonlyMap<string, LocalShardSet>
+  /** The entities of those shards, and the way to those of any process. */
+  readonly entities: HostedEntities
+  readonly entityOwners: EntityOwners
   /** Returns once this node can stop without leaving a shard to wait for the next coordinator. */
   readonly mayStop: Effect.Effect<void>
   /** Asks the coordinator where shards are. */
@@ -88,6 +93,8 @@ const makeNodeShards = Effect.fnUntraced(function* (timing: ShardTiming) {
   )
 
   const describe = yield* serveDirectory(coordinator)
+  const entities: HostedEntities = new Map()
+  const entityOwners = yield* serveEntityReports(entities)
   // A coordinator first finishes the moves that it has begun. A kind that leaves has waited for that already.
   let hasHadKinds = false
   const finishMoves = closingTimeout(Duration.millis(timing.leaseMillis / 2))(coordinator.mayStop)
@@ -126,6 +133,8 @@ const makeNodeShards = Effect.fnUntraced(function* (timing: ShardTiming) {
           })
       ),
     local: spaces,
+    entities,
+    entityOwners,
     mayStop: coordinator.mayStop,
     describe
   } satisfies NodeShards

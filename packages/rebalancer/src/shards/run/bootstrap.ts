@@ -97,8 +97,8 @@ export const clusterOptions = {
     )
   ),
   /**
-   * A port on 127.0.0.1 for `coterie shards`, `/metrics` and the web page. `coterie` asks at 7480 unless you give it
-   * `--endpoint`. Processes and kinds of shards may share the port; one process then answers.
+   * A port on 127.0.0.1 for `coterie shards` and `entities`, `/metrics` and the web page. `coterie` asks at 7480 unless
+   * you give it `--endpoint`. Processes and kinds of shards may share the port; one process then answers.
    */
   ops: Schema.optionalKey(Port),
   /**

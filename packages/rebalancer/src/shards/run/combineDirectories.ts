@@ -38,6 +38,19 @@ export const combineDirectories = (
     spaces: Effect.suspend(() =>
       Effect.forEach([...directories.values()], ({ spaces }) => spaces, { concurrency: "unbounded" })
     ).pipe(Effect.map((spaces) => spaces.flat())),
+    entities: {
+      list: (selection) =>
+        selection.space === undefined
+          ? Effect.map(
+              Effect.forEach([...directories.values()], ({ entities }) => entities.list(selection), {
+                concurrency: "unbounded"
+              }),
+              (lists) => ({ kinds: lists.flatMap(({ kinds }) => kinds), unread: lists.flatMap(({ unread }) => unread) })
+            )
+          : Effect.flatMap(directoryOf(selection.space), ({ entities }) => entities.list(selection)),
+      inspect: (wanted) => Effect.flatMap(directoryOf(wanted.space), ({ entities }) => entities.inspect(wanted)),
+      close: (wanted) => Effect.flatMap(directoryOf(wanted.space), ({ entities }) => entities.close(wanted))
+    },
     list: (selection) => Effect.flatMap(directoryOf(selection.space), (one) => one.list(selection)),
     explain: (wanted) => Effect.flatMap(directoryOf(wanted.space), (one) => one.explain(wanted))
   }

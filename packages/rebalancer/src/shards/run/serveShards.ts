@@ -7,9 +7,12 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { isIP } from "node:net"
 
 import { Effect, Layer, Metric, Schedule } from "effect"
-import { HttpRouter } from "effect/http"
+import { HttpRouter, HttpServer } from "effect/http"
+import { HttpApiBuilder, HttpApiMiddleware } from "effect/http-api"
 
 import { pagePaths, servePage } from "../../servePage.ts"
+import { closeHandlers } from "../api/closeHandlers.ts"
+import { EntityCloseApi } from "../api/ShardsApi.ts"
 import { shardRoutes } from "../api/shardsHandlers.ts"
 import { ShardDirectory } from "../node/ShardDirectory.ts"
 import { combineDirectories } from "./combineDirectories.ts"
@@ -35,11 +38,19 @@ export const serveShards = (name: string, port: number): Layer.Layer<never, neve
 
 const servers = sharedByProcess<Effect.Success<ReturnType<typeof serve>>>()
 
+const closeRoute = HttpApiBuilder.layer(EntityCloseApi).pipe(
+  Layer.provide(closeHandlers),
+  Layer.provide([HttpApiMiddleware.layerProblemDetails({ includeDetails: true }), HttpServer.layerServices])
+)
+
 /** Answers for the clusters that are put into the maps that it returns. */
 const serve = Effect.fnUntraced(function* (port: number) {
   const directories = new Map<string, ShardDirectory["Service"]>()
   const registries = new Map<string, Metric.MetricRegistry>()
-  const routes = Layer.provide(shardRoutes, Layer.succeed(ShardDirectory, combineDirectories(directories)))
+  const routes = Layer.provide(
+    Layer.merge(shardRoutes, closeRoute),
+    Layer.succeed(ShardDirectory, combineDirectories(directories))
+  )
   const { handler } = yield* Effect.acquireRelease(
     Effect.sync(() => HttpRouter.toWebHandler(routes, { disableLogger: true })),
     ({ dispose }) => Effect.promise(dispose)
@@ -87,7 +98,7 @@ const onlyShows = {
   title: "Method Not Allowed",
   status: 405,
   detail:
-    "this is a program with runShards or ShardCluster, whose API is read-only: it drains when it calls drain(), or when it is stopped with SIGTERM"
+    "this is a program with runShards or ShardCluster, whose API can change nothing but close an entity: it drains when it calls drain(), or when it is stopped with SIGTERM"
 }
 
 const page = servePage(async () => (await import("../../page/builtPage.ts")).builtPage)
@@ -97,13 +108,16 @@ const answer = async (
   { headers, method, url = "/" }: IncomingMessage,
   response: ServerResponse
 ): Promise<void> => {
-  if (method !== "GET")
+  const isClose = method === "POST" && url.startsWith("/v1/entity/close?")
+  if (method !== "GET" && !isClose)
     return void response
       .writeHead(405, { allow: "GET", "content-type": "application/problem+json" })
       .end(JSON.stringify(onlyShows))
   // A name that a web page chose may lead here as well.
   const host = URL.parse(`http://${headers.host ?? ""}`)?.hostname ?? ""
   if (host !== "localhost" && isIP(host) === 0) return void response.writeHead(403).end()
+  // Any web page can have a browser send a POST here, but the browser then names that page.
+  if (isClose && headers.origin !== undefined) return void response.writeHead(403).end()
   const wanted = URL.parse(`http://127.0.0.1${url}`)
   if (wanted === null || !url.startsWith("/")) return void response.writeHead(400).end()
   if (wanted.pathname === "/metrics")
@@ -113,6 +127,6 @@ const answer = async (
     const file = await page(pagePath, headers)
     return void response.writeHead(file.status, file.headers).end(file.body)
   }
-  const answered = await handler(new Request(wanted))
+  const answered = await handler(new Request(wanted, { method }))
   response.writeHead(answered.status, Object.fromEntries(answered.headers)).end(await answered.text())
 }

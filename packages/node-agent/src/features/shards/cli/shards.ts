@@ -12,15 +12,14 @@ import { shortDuration } from "../../../core/shortDuration.ts"
 import { copyCells, copyHeadings, describeCopies, describeWaits, otherCopies, summarizeCopies } from "./copies.ts"
 
 /** A program with `runShards` answers too, so the user may have no agent. */
+export const orOps = ifNothingAnswers(
+  (endpoint) =>
+    `no process answers at ${endpoint}; give runShards the option ops, such as ops: 7480, or set another address with --endpoint or COTERIE_ENDPOINT`
+)
+
 const askShards = <A, E extends { readonly _tag: string; readonly message: string }>(
   question: (agent: Agent<typeof ShardsGroup>) => Effect.Effect<A, E>
-) =>
-  ask(ShardsGroup, question).pipe(
-    ifNothingAnswers(
-      (endpoint) =>
-        `no process answers at ${endpoint}; give runShards the option ops, such as ops: 7480, or set another address with --endpoint or COTERIE_ENDPOINT`
-    )
-  )
+) => orOps(ask(ShardsGroup, question))
 
 /** `coterie shards`: the processes of every name; with a name each of its shards, or the hottest. */
 export const showShards = Effect.fnUntraced(function* (name: Option.Option<string>, isHot: boolean) {

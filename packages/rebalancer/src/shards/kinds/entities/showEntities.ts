@@ -4,11 +4,12 @@ import { Clock, Effect, Schedule } from "effect"
 
 import type { KeyQueues } from "../../calls/oneAtATime.ts"
 import type { Slab } from "../../calls/Slab.ts"
+import { escapeControls } from "../../core/showKey.ts"
 import { keyLengthMax } from "../../model/entityReports.ts"
+import { HostedEntities, type KeyStanding, type ShardEntities } from "../../model/HostedEntities.ts"
 import { ShardLease } from "../../model/ShardLease.ts"
 import type { Entity, EntityTable } from "./EntityTable.ts"
 import type { Failure, Failures } from "./Failures.ts"
-import { HostedEntities, type KeyStanding, type ShardEntities } from "./HostedEntities.ts"
 import type { Method } from "./methodCodecs.ts"
 import { recentCalls } from "./recentCalls.ts"
 import { alarmMethod } from "./serveAlarms.ts"
@@ -88,7 +89,13 @@ const shardEntities = <Handlers>(
           alarmInMs: Math.round(Math.max(0, deadlineMillis) - clock.currentTimeMillisUnsafe())
         }),
         ...(problem && { problem }),
-        ...(last && { lastError: { message: last.error, ageMs: Math.round(nowMillis - last.atMillis) } })
+        ...(last && {
+          lastError: {
+            message: escapeControls(last.error),
+            ageMs: Math.round(nowMillis - last.atMillis),
+            failures: last.count
+          }
+        })
       }
     }
   }
@@ -136,20 +143,21 @@ const shardEntities = <Handlers>(
 
 type Problem = KeyStanding["problem"]
 
-const seconds = (millis: number): string => `${Math.floor(millis / 1000)} s`
+/** A detail has no figure that changes, because a finding quotes it. */
+const tooLong = `for over ${stuckMillis / 1000} s`
 
 const stuckCall = (call: RunningCall | undefined, nowMillis: number): Problem => {
   if (call === undefined || nowMillis - call.startMillis < stuckMillis) return undefined
   const isAlarm = call.method === alarmMethod
-  const detail = `${isAlarm ? "its alarm" : call.method.name} has been running for ${seconds(nowMillis - call.startMillis)}`
+  const detail = `${isAlarm ? "its alarm" : call.method.name} has been running ${tooLong}`
   return { kind: "stuck", activity: isAlarm ? "alarm" : "call", detail }
 }
 
 const stuckEntity = ({ state }: Pick<Entity<never>, "state">, millis: number): Problem => {
   if (millis < stuckMillis) return undefined
   return state === "building"
-    ? { kind: "stuck", activity: "build", detail: `its build has been running for ${seconds(millis)}` }
-    : { kind: "stuck", activity: "close", detail: `it has been closing for ${seconds(millis)}` }
+    ? { kind: "stuck", activity: "build", detail: `its build has been running ${tooLong}` }
+    : { kind: "stuck", activity: "close", detail: `it has been closing ${tooLong}` }
 }
 
 /** A failed build fails the alarm and the calls too, so it comes first. */
@@ -161,8 +169,8 @@ const failing = (failures: ReadonlyArray<Failure>): Problem => {
     lasting.find(({ activity }) => activity === "alarm") ??
     lasting[0]
   if (failure === undefined) return undefined
-  const { activity, count, error, hasHung, method = `its ${activity}` } = failure
+  const { activity, error, hasHung, method = `its ${activity}` } = failure
   return hasHung
     ? { kind: "stuck", activity, detail: `${method} hung, and was interrupted` }
-    : { kind: "failing", activity, detail: `${method} has failed ${count} times in a row: ${error}` }
+    : { kind: "failing", activity, detail: `${method} keeps failing: ${escapeControls(error)}` }
 }

@@ -1,7 +1,7 @@
 /** How operators reach the entities of a process. Nothing here waits for a key's turn. */
 import { Context, type Effect } from "effect"
 
-import type { EntityStanding } from "../../model/entityReports.ts"
+import type { CloseOutcome, EntityStanding } from "./entityReports.ts"
 
 export type KeyStanding = Omit<EntityStanding, "owner">
 
@@ -13,7 +13,7 @@ export interface ShardEntities {
   readonly troubled: () => ReadonlyArray<KeyStanding>
   readonly busiest: (limit: number) => ReadonlyArray<KeyStanding>
   /** Closes the key's entity, and says whether it has gone within a second. */
-  readonly close: (key: string) => Effect.Effect<"closed" | "closing" | "notOpen">
+  readonly close: (key: string) => Effect.Effect<CloseOutcome>
 }
 
 /** By the name of the kind, and then by shard. */
@@ -21,6 +21,6 @@ export type HostedEntities = Map<string, Map<number, ShardEntities>>
 
 /** Undefined outside a cluster. */
 export const HostedEntities = Context.Reference<HostedEntities | undefined>(
-  "@coterie/rebalancer/entities/HostedEntities",
+  "@coterie/rebalancer/shards/HostedEntities",
   { defaultValue: () => undefined }
 )
