@@ -143,12 +143,14 @@ describe("a scheduled job", () => {
   )
 })
 
-const [minute, hour] = [60_000, 3_600_000]
+const minute = 60_000
+const hour = 3_600_000
 
 /** Starts a process whose time of day the test can set. `runs` has that time for each run. */
 const startAlone = Effect.fnUntraced(function* (options, world = { runs: [], aheadMillis: 0 }) {
   const real = yield* Clock.Clock
   const millis = () => real.currentTimeMillisUnsafe() + world.aheadMillis
+  // oxlint-disable-next-line typescript/no-misused-spread -- a TestClock has its methods as own properties
   const clock = { ...real, currentTimeMillisUnsafe: millis, currentTimeMillis: Effect.sync(millis) }
   const job = Effect.sync(() => world.runs.push(new Date(millis()).toISOString().slice(8, 16)))
   const layer = Layer.provideMerge(scheduledJob({ name: "report", ...options }, job), jobsOf("a"))
@@ -237,7 +239,7 @@ describe("a job that catches up", () => {
       yield* runFrom(3 * hour - minute, { catchUp }, world)
       yield* runFrom(restartMillis, { catchUp }, world)
       yield* runFrom(restartMillis + hour, { catchUp }, world)
-      assert.deepStrictEqual(world.runs, ["01T03:00", ...expected])
+      assert.deepStrictEqual(world.runs, ["01T03:00"].concat(expected))
     }).pipe(shared)
   )
 

@@ -41,8 +41,9 @@ export const Entities = ({ space }: { readonly space: string }) => {
       {kind !== undefined && count > 0 && (
         <Table
           of={`stuck or failing keys of ${space}`}
-          rows={kind.troubled.map((entity, index) => ({ ...entity, index }))}
-          keyOf={({ index }) => String(index)}
+          rows={kind.troubled}
+          keyOf={(entity) => String(kind.troubled.indexOf(entity))}
+          textOf={({ key }) => key}
           columns={[
             { title: "Key", cell: ({ key }) => <Name>{showKey(key)}</Name> },
             { title: "Owner", cell: ({ owner }) => <Name>{owner}</Name> },

@@ -12,7 +12,8 @@ const Hooks = ShardKind.make({ name: "hooks", shards: 4, rpcs })
 
 /** a and b own the shards, and the operator asks c. `faults` has what a key's `build`, `Work`, `alarm` or `close` does. */
 const start = Effect.fnUntraced(function* (faults = {}) {
-  const [stored, builds] = [new Map(), []]
+  const stored = new Map()
+  const builds = []
   const act = (what, key) => Effect.suspend(() => (key.startsWith("ann") ? faults[what] : undefined) ?? Effect.void)
   const entity = Effect.fnUntraced(function* (key) {
     builds.push(key)

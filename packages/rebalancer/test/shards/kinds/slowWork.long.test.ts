@@ -22,6 +22,7 @@ const start = Effect.fnUntraced(function* ({ alarm, known = new Map(), rows = ()
   const world = { events: [], lines: [], aheadMillis: 0, running: 0, peak: 0 }
   const real = yield* Clock.Clock
   const millis = () => real.currentTimeMillisUnsafe() + world.aheadMillis
+  // oxlint-disable-next-line typescript/no-misused-spread -- a TestClock has its methods as own properties
   const clock = { ...real, currentTimeMillisUnsafe: millis, currentTimeMillis: Effect.sync(millis) }
   const note = (what, key) => Effect.sync(() => world.events.push([what, key, real.currentTimeMillisUnsafe()]))
   const entity = Effect.fnUntraced(function* (key) {

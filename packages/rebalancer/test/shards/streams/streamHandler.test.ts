@@ -39,6 +39,8 @@ it("a stream that is closed while it waits for its turn does not start", async (
   expect(started).not.toContain("100")
 })
 
+const pass = (time) => Effect.all([Effect.promise(() => nextTurn()), TestClock.adjust(time)])
+
 it("the owner closes a stream whose reader's process gives no credit, as when that is paused", () =>
   Effect.gen(function* () {
     const replies = []
@@ -51,7 +53,6 @@ it("the owner closes a stream whose reader's process gives no credit, as when th
       }
     })
     handler({ key: "hall" }, { ...run, clock: yield* Clock.Clock, end: ({ code }) => replies.push(code) })
-    const pass = (time) => Effect.all([Effect.promise(() => nextTurn()), TestClock.adjust(time)])
     yield* Effect.replicateEffect(pass("6 seconds"), 10)
     expect(replies).toEqual([])
     yield* Effect.replicateEffect(pass("6 seconds"), 10)
