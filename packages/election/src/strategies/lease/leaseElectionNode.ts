@@ -6,6 +6,7 @@ import { logSeldom } from "@coterie/membership/internal/logSeldom"
 import { Cause, Duration, Effect, Random, type Scope } from "effect"
 
 import { ProtocolViolation, TimedOut } from "../../ConsensusGroups.ts"
+import { makeProbation } from "../../deaths/probation.ts"
 import type { OfferedProof } from "../../deaths/Witness.ts"
 import type { Leadership } from "../../Election.ts"
 import { driveCore, leaseClock } from "../../leadership/driveCore.ts"
@@ -80,7 +81,7 @@ export const makeLeaseElectionNode = Effect.fnUntraced(function* (
   const logWait = makeWaitLog(name, timing)
   if (timing.outageMillis !== undefined && mayLoseWrites === true) yield* warnOfLostWrites(system)
   const holders = yield* makeHolderWatch((dead, death) => apply({ _tag: "Died", holder: dead, death }))
-  let heldSinceMillis: number | undefined
+  const probation = makeProbation(proof)
 
   const driver = yield* driveCore<BareEvent, ContenderEffect>({
     nowMillis,
@@ -88,14 +89,13 @@ export const makeLeaseElectionNode = Effect.fnUntraced(function* (
       Effect.map(Random.next, (random) => {
         const [next, effects] = stepContender(state, { ...event, nowMillis: now, random })
         state = next
-        heldSinceMillis = state.role._tag === "Holding" ? (heldSinceMillis ?? now) : undefined
-        proof?.hold(heldSinceMillis === undefined ? undefined : now - heldSinceMillis)
+        probation.note(state.role._tag === "Holding", now)
         return effects
       }),
     // Timers stop while the machine is suspended. Checking at every poll notices a lease that expired meanwhile.
     deadlineMillis: (now) => {
       const due = dueAtMillis(state, now)
-      return due === undefined ? Infinity : Math.min(now + timing.pollMillis, due)
+      return due === undefined ? Infinity : Math.min(now + timing.pollMillis, due, probation.dueAtMillis())
     },
     tick: { _tag: "Tick" },
     perform: (effect): Effect.Effect<unknown> =>

@@ -167,7 +167,12 @@ const vote = Effect.fnUntraced(function* (options: typeof LeasedQuorumOptions.Ty
   let isClosing = false
   const handlers = handlersOf(node, () => isClosing)
   yield* Effect.andThen(followVoters(node), transport.attach(handlers)).pipe(Scope.provide(scope))
-  yield* Effect.forkIn(keepPolling(node, options.poll), scope)
+  // A lone voter that has stepped down would bid again at once, and then end without a release.
+  const poll = Effect.flatMap(
+    node.query(({ role }) => isClosing && role._tag === "Follower"),
+    (isDone) => (isDone ? Effect.void : node.poll)
+  )
+  yield* Effect.forkIn(keepPolling({ ...node, poll }, options.poll), scope)
 
   const view = { self, isLeader: node.query(isLeader), leadership: node.leadership }
   const stepDown = (to: NodeId | undefined) =>

@@ -4,6 +4,7 @@ import { OptionInvalid } from "@coterie/membership/internal/options"
 import { Clock, Effect, Option, Random } from "effect"
 
 import { DeathProofs } from "../../deaths/DeathProofs.ts"
+import { makeProbation } from "../../deaths/probation.ts"
 import type { Leadership } from "../../Election.ts"
 import { ChangingVoters, type ListedVoters } from "../../leadership/ChangingVoters.ts"
 import { clockTerm } from "../../leadership/core/clockTerm.ts"
@@ -90,6 +91,7 @@ export const makeLeasedQuorumNode = Effect.fnUntraced(function* (timing: LeasedQ
   const { self } = transport
   const { first, lastDeath, proof } = yield* firstState(timing)
   const { forget } = yield* DeathProofs
+  const probation = makeProbation(proof)
   let state = first
   yield* Effect.addFinalizer(() => recordRelease(store, state))
   let restEndMillis = -Infinity
@@ -107,7 +109,7 @@ export const makeLeasedQuorumNode = Effect.fnUntraced(function* (timing: LeasedQ
     if (lastDeath !== undefined && next.hasVoted && !state.hasVoted) yield* forget(lastDeath)
     state = next
     // Before anything is sent: a run that has lent its vote to another must not pass for a leader.
-    proof?.hold(state.role._tag === "Holder" ? nowMillis - state.role.heldSinceMillis : undefined)
+    probation.note(state.role._tag === "Holder", nowMillis)
     if (state.role._tag === "Holder" && (event._tag === "Beat" || promise !== undefined)) proof?.renew()
     for (const effect of effects)
       if (effect._tag === "Lead")
@@ -124,7 +126,8 @@ export const makeLeasedQuorumNode = Effect.fnUntraced(function* (timing: LeasedQ
         Effect.andThen(countSaveFailure(failure), Effect.orDie(take({ _tag: "SaveFailed" }, now)))
       ),
     // The end of the lease is noticed when it comes, not at the next poll.
-    deadlineMillis: () => (state.role._tag === "Holder" ? state.role.validUntilMillis : Infinity),
+    deadlineMillis: () =>
+      state.role._tag === "Holder" ? Math.min(state.role.validUntilMillis, probation.dueAtMillis()) : Infinity,
     tick: { _tag: "Poll" },
     perform: (effect) => {
       if (effect._tag === "Send") return transport.send(effect.to, effect.message)

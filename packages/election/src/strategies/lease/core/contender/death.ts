@@ -25,16 +25,14 @@ interface Knowledge {
   readonly death?: ProvenDeath | undefined
   readonly sighting: { readonly lease: Lease | undefined; readonly lostUntilMillis?: number } | undefined
   readonly highestEpoch: number
-  readonly overlapUntilMillis?: number
 }
 
 /** The death of the holder that was last read, if the lease may be ended for it. */
 export const usableDeath = (state: Knowledge): ProvenDeath | undefined => {
-  const { death, highestEpoch, overlapUntilMillis = -Infinity, sighting } = state
+  const { death, highestEpoch, sighting } = state
   const lease = sighting?.lease
   if (death === undefined || lease?.holder !== death.holder) return undefined
   // A store that has lost a lease shows the last one that it knew, with a `seq` of 0.
   const wentBack = sighting?.lostUntilMillis !== undefined || lease.epoch < highestEpoch || lease.seq === 0
-  const isInOverlap = death.atMillis < overlapUntilMillis
-  return wentBack || isInOverlap || !(death.wasSettled || death.isBeforeStart) ? undefined : death
+  return wentBack || !(death.wasSettled || death.isBeforeStart) ? undefined : death
 }
