@@ -70,6 +70,7 @@ export const inProcesses = async (record) => {
     start,
     ask,
     crash,
+    kill: crash,
     stop: (self) => ask(self, "stop").finally(() => crash(self)),
     close: () => Promise.all([...running.keys()].map(crash))
   }
@@ -101,7 +102,11 @@ export const onTestCluster = async (record) => {
       Effect.promise(async () => requests[request](callsIn.get(self)(context), noteOf(record)(self), ...args))
     )
   return {
-    start: (self, spec) => (specs.set(self, spec), run(cluster.start(self))),
+    start: (self, spec) => {
+      specs.set(self, spec)
+      return run(Effect.andThen(cluster.relocate(self, spec.machine ?? self), cluster.start(self)))
+    },
+    kill: (self) => run(cluster.kill(self)),
     stop: (self) => run(cluster.stop(self)),
     crash: (self) => run(cluster.crash(self)),
     ask: (self, ...request) => run(cluster.run(self, ask(self, ...request))),

@@ -11,6 +11,7 @@ import { rejects } from "node:assert/strict"
 
 import { assert, describe, it } from "vitest"
 
+import { inProcesses } from "./clusters.ts"
 import { changesAfterStop, realEntrances, rollingChanges } from "./entrances.ts"
 import { shards, subjectsOf, withSession } from "./session.ts"
 
@@ -222,6 +223,24 @@ const promises = {
       withSession(entrance, (session) =>
         expectTaskRuns(session, entrance, () => session.stop("c").then(() => session.start("c")))
       )
+  },
+  "no wait for the lease of a leader that is killed beside other processes": {
+    needs: ["task", "others"],
+    run: ({ entrance }) =>
+      withSession(entrance, async ({ events, holderOf, kill, millis, startAll, untilAllRun }) => {
+        // A real lease is so long that a busy machine cannot pass for a wait.
+        const limit = entrance.open === inProcesses ? 25_000 : 1000
+        await startAll({ lease: 40_000, machine: "shared" })
+        await untilAllRun(["task"])
+        // A leader that dies sooner may have died of its task.
+        const beats = () => Object.groupBy(events, ({ beat, token }) => (beat === "task" ? token : "other"))
+        const hasSettled = () => beats()[events.findLast(({ beat }) => beat === "task").token].length > 110
+        while (!hasSettled()) await untilAllRun(["task"])
+        await kill(holderOf("task"))
+        const before = await millis()
+        await untilAllRun(["task"])
+        assert.isBelow((await millis()) - before, limit)
+      })
   },
   "no wait after an orderly stop of all": {
     needs: ["disk", "promptness"],

@@ -41,6 +41,7 @@ export const withSession = async (entrance, use) => {
     start,
     stop: end("stop"),
     crash: end("crash"),
+    kill: end("kill"),
     startAll: (own, through) => Promise.all(all.map((self) => start(self, own, through))),
     stopAll: () => Promise.all([...running].map(end("stop"))),
     /** Waits until each subject has beaten again, in a process that is running. */

@@ -6,6 +6,7 @@ import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { DatabaseSync } from "node:sqlite"
 
+import { joinElection } from "@coterie/election/lead"
 import { freePorts, httpAnswer, listens, pollUntil, requireEngine, requireVersions } from "@coterie/tools-engines"
 import { afterAll, assert, describe, it, onTestFinished } from "vitest"
 
@@ -210,6 +211,21 @@ describe("coterie lead", () => {
     assert.include(await listens(port), "ECONNREFUSED")
     run.child.stdin.end("\n")
     assert.strictEqual(await run.code, 0)
+  })
+
+  it("leaves its lease to expire after kill -9, because its command may outlive it", async () => {
+    const store = newStore()
+    const killed = lead(store, "echo runs; exec sleep 100", "--lease=3s")
+    await killed.prints(/runs/)
+    killed.child.kill("SIGKILL")
+    await killed.code
+    const since = performance.now()
+    const next = await joinElection({ store, signal: new AbortController().signal })
+    onTestFinished(() => next.stop())
+    using database = new DatabaseSync(store.slice("sqlite:".length))
+    assert.match(String(database.prepare("SELECT holder FROM coterie_lease").get()?.holder), /#\w+$/)
+    await until(() => next.isLeader())
+    assert.isAtLeast(performance.now() - since, 3000)
   })
 
   it("lets a stopped command act on SIGTERM", async () => {
