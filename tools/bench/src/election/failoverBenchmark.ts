@@ -8,12 +8,16 @@ import { percentile } from "@coterie/tools-trials/harness/latencies"
 import { markdownTable } from "@coterie/tools-trials/harness/table"
 import { Effect } from "effect"
 
+import { provenFailovers, type Witness } from "./crashBenchmark.ts"
 import { etcdFailovers } from "./etcdFailover.ts"
 import type { ElectionSystem } from "./systems.ts"
 
+/** How a leader goes. After `kill`, nothing on its machine proves the death. */
+type Ending = Exit | Witness
+
 /** Failovers of one kind on one side. */
 export interface FailoverRow {
-  readonly exit: Exit
+  readonly exit: Ending
   readonly system: string
   readonly rounds: number
   readonly p50Millis: number
@@ -22,7 +26,7 @@ export interface FailoverRow {
   readonly notFollowed: number
 }
 
-const exits: ReadonlyArray<Exit> = ["kill", "stop", "resign"]
+const exits: ReadonlyArray<Ending> = ["survivor", "restart", "kill", "stop", "resign"]
 
 const ours = Effect.fnUntraced(function* (
   system: Exclude<ElectionSystem, { readonly kind: "etcd" }>,
@@ -32,6 +36,7 @@ const ours = Effect.fnUntraced(function* (
   const store = system.kind === "lease" ? (yield* system.store.start(failoverTiming)).place : undefined
   const cluster = yield* startContenders({
     timing: failoverTiming,
+    areApart: true,
     ...(store === undefined ? {} : { store })
   })
   return yield* Effect.replicateEffect(
@@ -40,15 +45,19 @@ const ours = Effect.fnUntraced(function* (
   )
 }, Effect.scoped)
 
-const failovers = (system: ElectionSystem, exit: Exit, rounds: number) =>
-  system.kind === "etcd"
+const isProven = (exit: Ending): exit is Witness => exit === "survivor" || exit === "restart"
+
+const failovers = (system: ElectionSystem, exit: Ending, rounds: number) => {
+  if (isProven(exit)) return system.kind === "etcd" ? Effect.succeed([]) : provenFailovers(system, exit, rounds)
+  return system.kind === "etcd"
     ? etcdFailovers(
         failoverTiming,
         Array.from({ length: rounds }, () => exit)
       )
     : ours(system, exit, rounds)
+}
 
-const row = (system: ElectionSystem, exit: Exit, rounds: number) =>
+const row = (system: ElectionSystem, exit: Ending, rounds: number) =>
   Effect.map(failovers(system, exit, rounds), (times): FailoverRow => {
     const followed = times.filter((time) => time !== undefined)
     return {
@@ -67,7 +76,9 @@ export const failoverBenchmark = (
   rounds: number,
   say: (line: string) => void
 ): Promise<ReadonlyArray<FailoverRow>> => {
-  const cases = exits.flatMap((exit) => systems.map((system) => ({ exit, system })))
+  const cases = exits.flatMap((exit) =>
+    systems.flatMap((system) => (isProven(exit) && system.kind === "etcd" ? [] : { exit, system }))
+  )
   return Effect.runPromise(
     Effect.forEach(cases, ({ exit, system }) =>
       Effect.tap(row(system, exit, rounds), ({ p50Millis, p99Millis }) =>
@@ -77,12 +88,20 @@ export const failoverBenchmark = (
   )
 }
 
+const titles: Readonly<Record<Ending, string>> = {
+  survivor: "killed beside another process",
+  restart: "killed, and its restart has loaded",
+  kill: "lost with its machine",
+  stop: "stopped",
+  resign: "asked to hand over"
+}
+
 /** The rows for people. */
 export const failoverTable = (rows: ReadonlyArray<FailoverRow>): string =>
   markdownTable(
     ["the leader is", "system", "p50", "p99", "rounds", "not followed in 10 s"],
     rows.map(({ exit, notFollowed, p50Millis, p99Millis, rounds, system }) => [
-      { kill: "killed", stop: "stopped", resign: "asked to hand over" }[exit],
+      titles[exit],
       system,
       `${p50Millis.toFixed(0)} ms`,
       `${p99Millis.toFixed(0)} ms`,

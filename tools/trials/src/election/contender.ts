@@ -6,6 +6,8 @@
 import { createInterface } from "node:readline"
 
 import { Election } from "@coterie/election"
+import { witnessIn } from "@coterie/election/-/src/deaths/machineWitness.ts"
+import { DeathProofs } from "@coterie/election/internal/DeathProofs"
 import { Effect, Metric, Stream } from "effect"
 
 import { contenderElection } from "./contenderElection.ts"
@@ -38,4 +40,11 @@ const program = Effect.gen(function* () {
   yield* Stream.runForEach(changes, ({ leader, term }) => tell({ self, leader: leader ?? null, term }))
 })
 
-await Effect.runPromise(Effect.provide(program, contenderElection(settings)))
+const witness = settings.machine === undefined ? DeathProofs.defaultValue() : witnessIn(settings.machine)
+
+await Effect.runPromise(
+  tell({ hasLoaded: true }).pipe(
+    Effect.andThen(Effect.provide(program, contenderElection(settings))),
+    Effect.provideService(DeathProofs, witness)
+  )
+)

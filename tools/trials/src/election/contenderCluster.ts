@@ -19,6 +19,8 @@ interface Contender {
   leader: string | null
   /** What it last said of its calls to the store. */
   calls: number | undefined
+  /** When its latest process had loaded, by `performance.now()`. */
+  loadedAtMillis?: number
 }
 
 /** How a leader goes. */
@@ -33,6 +35,8 @@ export interface ContenderClusterOptions {
   readonly places?: ReadonlyArray<ContenderPlace>
   /** Words before each contender's command, such as those that enter a network namespace. */
   readonly prefix?: ReadonlyArray<ReadonlyArray<string>>
+  /** Whether each contender has a machine of its own, so that only its restart can prove its death. Default false. */
+  readonly areApart?: boolean
   /** What the leader keeps writing. Default nothing. */
   readonly resources?: FencedResources
 }
@@ -61,6 +65,7 @@ export const startContenders = (
 /** A cluster of contenders. */
 export class ContenderCluster {
   readonly #folder = mkdtempSync(join(tmpdir(), "coterie-failover-"))
+  readonly #machines: string | undefined
   readonly #program: string
   readonly #contenders: ReadonlyArray<Contender>
 
@@ -68,11 +73,13 @@ export class ContenderCluster {
   constructor(program: string, options: ContenderClusterOptions, peers: ReadonlyArray<ContenderPlace>) {
     this.#program = program
     const { prefix, resources, store, timing } = options
+    this.#machines = options.areApart === true ? mkdtempSync("/dev/shm/coterie-machines-") : undefined
     this.#contenders = peers.map(({ id }, index) => ({
       settings: {
         self: id,
         timing,
         resources,
+        machine: this.#machines && join(this.#machines, id),
         election:
           store === undefined
             ? { strategy: "leasedQuorum", peers, promiseFile: join(this.#folder, id) }
@@ -125,6 +132,17 @@ export class ContenderCluster {
     return followed === "nobody" ? undefined : took
   }
 
+  /** Kills the leader and starts it again. Measures in ms from when the new process has loaded until a contender leads. */
+  async restartLeader(): Promise<number> {
+    const old = this.#find(await this.agreed())
+    const { process } = old
+    this.hurt(old.settings.self, "kill")
+    await killChild(process)
+    this.#spawn(old)
+    await this.otherLeads("")
+    return performance.now() - (old.loadedAtMillis ?? 0)
+  }
+
   /** Waits until a contender other than the given one says that it leads. */
   async otherLeads(old: string, timeoutMillis = 30_000): Promise<void> {
     const found = () => this.#contenders.some(({ leader, settings: { self } }) => leader === self && self !== old)
@@ -174,7 +192,7 @@ export class ContenderCluster {
   /** Ends all contenders. */
   async close(): Promise<void> {
     await Promise.all(this.#contenders.map(({ process }) => killChild(process)))
-    rmSync(this.#folder, { recursive: true, force: true })
+    for (const folder of [this.#folder, this.#machines ?? []].flat()) rmSync(folder, { recursive: true, force: true })
   }
 
   #find(id: string): Contender {
@@ -188,8 +206,12 @@ export class ContenderCluster {
       stdio: ["pipe", "pipe", "inherit"],
       onLine: (line) => {
         if (contender.process !== child || !line.startsWith("{")) return
-        const said = JSON.parse(line) as { readonly leader: string | null } | { readonly calls: number }
-        if ("calls" in said) contender.calls = said.calls
+        const said = JSON.parse(line) as
+          | { readonly leader: string | null }
+          | { readonly calls: number }
+          | { readonly hasLoaded: true }
+        if ("hasLoaded" in said) contender.loadedAtMillis = performance.now()
+        else if ("calls" in said) contender.calls = said.calls
         else contender.leader = said.leader
       }
     })

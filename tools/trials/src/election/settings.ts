@@ -3,6 +3,8 @@ export interface ContenderSettings {
   readonly self: string
   readonly timing: FailoverTiming
   readonly election: ContenderElection
+  /** A directory on tmpfs that stands for the contender's machine in proofs of death. Default: the real machine. */
+  readonly machine?: string | undefined
   /** What the leader writes, each with its token; undefined for nothing. */
   readonly resources?: FencedResources | undefined
 }
