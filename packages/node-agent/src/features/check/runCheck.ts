@@ -8,6 +8,7 @@ import { note, plain, printReport } from "../../cli/print/output.ts"
 import { printAgain } from "../../cli/print/printAgain.ts"
 import { printable } from "../../cli/print/table.ts"
 import { allKinds, readEndpoints } from "../../direct/contact/readEndpoints.ts"
+import { lagOf, readForStop } from "../../engines/readForStop.ts"
 import type { Feature } from "../../Feature.ts"
 import { CheckReport } from "./CheckReport.ts"
 import { describeCheck, headline } from "./describeCheck.ts"
@@ -49,10 +50,11 @@ const prepare = Effect.fnUntraced(function* (features: ReadonlyArray<Feature>, f
   }
   const { config, endpoints } = yield* readEndpoints(features, flags)
   const muted = [...flags.ignore, ...(config?.diagnosis.ignore ?? [])]
+  const check = checkLive(endpoints, { muted, expected, keepsAnswers: Option.isSome(flags.save) })
   return {
     target: endpoints.targets[0].address,
     check: Effect.flatMap(
-      checkLive(endpoints, { muted, expected, keepsAnswers: Option.isSome(flags.save) }),
+      readForStop(check, ({ judgement }) => (flags.without.length > 0 ? lagOf(judgement.reading) : 0)),
       (checked) => finish(checked, flags)
     )
   }

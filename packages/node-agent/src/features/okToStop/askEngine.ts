@@ -5,10 +5,10 @@ import { usageError } from "../../cli/exit.ts"
 import type { EngineFlags } from "../../direct/contact/flags.ts"
 import { openEngine } from "../../direct/survey/openEngine.ts"
 import type { Selection } from "../../engines/core/answerStop.ts"
+import { lagOf, readForStop } from "../../engines/readForStop.ts"
 import type { Feature } from "../../Feature.ts"
 import { answerFor } from "./answerFor.ts"
 import type { OkToStopReport } from "./api.ts"
-import { peersWordMillis, restsOnPeers } from "./peersWord.ts"
 
 /** The answer of `check --without`, from a reading that knows nothing from before the question. */
 export const askEngine = Effect.fnUntraced(
@@ -17,10 +17,9 @@ export const askEngine = Effect.fnUntraced(
       const { contact, reading } = yield* openEngine(features, flags)
       return { reading, found: yield* answerFor([{ name: contact.kind.title, reading }], selection) }
     }).pipe(Effect.scoped)
-    const first = yield* ask
-    // A script may ask just after it has stopped another node.
-    const isInDoubt = "isOk" in first.found && first.found.isOk && restsOnPeers(first.reading)
-    const { found } = isInDoubt ? yield* Effect.delay(ask, peersWordMillis) : first
+    const { found } = yield* readForStop(ask, (last) =>
+      "isOk" in last.found && last.found.isOk ? lagOf(last.reading) : 0
+    )
     if ("mistake" in found) return yield* usageError(found.mistake)
     const report: OkToStopReport = { schema: "ok-to-stop/v1", ...found }
     return report

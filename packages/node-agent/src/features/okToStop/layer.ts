@@ -1,5 +1,4 @@
 /** Starts the feature `okToStop`. */
-import { monotonicMillis } from "@coterie/membership"
 import { Effect, Layer, Option } from "effect"
 
 import { jsonAnswer } from "../../api/jsonAnswer.ts"
@@ -7,11 +6,11 @@ import { NotThere } from "../../api/problems.ts"
 import { serve } from "../../api/Routes.ts"
 import type { Selection } from "../../engines/core/answerStop.ts"
 import { EngineHealth, type SourcedReading } from "../../engines/EngineHealth.ts"
+import { lagAtAgent, readForStop } from "../../engines/readForStop.ts"
 import { Overrides } from "../drain/Overrides.ts"
 import { Turns } from "../drain/Turns.ts"
 import { answerFor } from "./answerFor.ts"
 import { OkToStopApi, type OkToStopReport, SelectionInvalid } from "./api.ts"
-import { peersWordMillis, restsOnPeers } from "./peersWord.ts"
 
 export const okToStopLayer = Layer.effectDiscard(
   serve(OkToStopApi, {
@@ -29,31 +28,13 @@ export const okToStopLayer = Layer.effectDiscard(
   })
 )
 
-/** The groups are kept for 1 s, and may rest on answers that were kept as long. */
-const keptMillis = 2000
-
-/** How long before its start a thorough reading like this one may have learnt something. */
-const lagMillis = (engines: ReadonlyArray<SourcedReading>): number => {
-  if (engines.some(({ reading }) => restsOnPeers(reading))) return keptMillis + peersWordMillis
-  return engines.every(({ isFirstHand }) => isFirstHand === true) ? 0 : keptMillis
-}
-
 /**
- * A script may ask just after it has stopped another node, or brought one back. So only a reading that knows nothing
- * from before the question counts. The first one refuses a wrong name at once.
+ * A script may also ask just after it has brought a node back, so a no waits out the lag too. The first reading is a
+ * light one, which refuses a wrong name at once.
  */
 export const okToStopReport = Effect.fnUntraced(function* (selection: Selection) {
-  const askedMillis = yield* monotonicMillis
-  let engines = yield* read(selection, "fresh")
-  yield* answer(selection, engines)
-  let waitedMillis: number
-  do {
-    const passedMillis = (yield* monotonicMillis) - askedMillis
-    waitedMillis = Math.max(passedMillis, lagMillis(engines))
-    yield* Effect.sleep(waitedMillis - passedMillis)
-    engines = yield* read(selection, "thorough")
-  } while (lagMillis(engines) > waitedMillis)
-  return yield* answer(selection, engines)
+  const preview = Effect.tap(read(selection, "fresh"), (engines) => answer(selection, engines))
+  return yield* answer(selection, yield* readForStop(read(selection, "thorough"), lagAtAgent, preview))
 })
 
 /**

@@ -9,6 +9,7 @@ import type { NamedReading } from "../../engines/core/chooseReadings.ts"
 import { titleOf } from "../../engines/core/leadership.ts"
 import { EngineHealth } from "../../engines/EngineHealth.ts"
 import type { GroupView } from "../../engines/groups/core/groupView.ts"
+import { lagAtAgent } from "../../engines/readForStop.ts"
 import { livingAgents } from "../../peers/gather.ts"
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
 import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
@@ -48,7 +49,8 @@ export const readNodes = Effect.fnUntraced(function* (
     reading,
     routes: yield* routesOf(engines, views),
     draining: nodes.filter((node) => [...draining].some((id) => isCalled(node, id))).map(({ name }) => name),
-    obstacle: wanted === "thorough" ? (move ?? (yield* readObstacle)) : undefined
+    obstacle: wanted === "thorough" ? (move ?? (yield* readObstacle)) : undefined,
+    lagMs: lagAtAgent(engines)
   }
   return { schema: "restart-nodes/v1", nodes, facts } satisfies typeof RestartNodesReport.Type
 })

@@ -64,7 +64,9 @@ export const RestartFacts = Schema.Struct({
   routes: Schema.Array(GroupRoute),
   /** The members whose agents are draining. */
   draining: Names,
-  obstacle: Schema.optional(Schema.String)
+  obstacle: Schema.optional(Schema.String),
+  /** How long before the request the reading may have learnt something. */
+  lagMs: Schema.optional(Schema.Finite)
 })
 export type RestartFacts = typeof RestartFacts.Type
 

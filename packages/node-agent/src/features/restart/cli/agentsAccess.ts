@@ -13,11 +13,11 @@ import { HandOverFailed, type Move } from "../../../engines/HandOver.ts"
 import { GroupTransferApi, StepDownApi } from "../../groups/api.ts"
 import type { Turn, View } from "../core/RestartRequest.ts"
 import type { RestartFacts, RestartNode } from "../responses.ts"
-import { type askOkToStop, askRestart } from "./askAgents.ts"
+import { type askLeavingNode, askRestart } from "./askAgents.ts"
 import type { ClusterAccess } from "./ClusterAccess.ts"
 import { NotYet } from "./waiting.ts"
 
-export type Asking = Effect.Services<ReturnType<typeof askOkToStop>>
+export type Asking = Effect.Services<typeof askLeavingNode>
 
 const queryLengthMax = 8000
 

@@ -4,10 +4,9 @@ import { Duration, Effect } from "effect"
 import { type Agent, ask } from "../../../cli/client/askAgent.ts"
 import { DecommissionGroup } from "../../decommission/api.ts"
 import { isUnderWay } from "../../drain/intents/Operation.ts"
-import { OkToStopApi } from "../../okToStop/api.ts"
 import { RestartApi } from "../api.ts"
 
-/** A reading may wait for a member that hangs, and `ok-to-stop` takes two. */
+/** A reading may wait for a member that hangs. */
 const answerTime = Duration.seconds(15)
 
 /** Asks one of the routes of `api.ts`. */
@@ -21,7 +20,3 @@ export const askLeavingNode = ask(DecommissionGroup, (agent) => agent.decommissi
   Effect.map(({ operations }) => operations.find(isUnderWay)?.member),
   Effect.orElseSucceed(() => undefined)
 )
-
-/** Whether the nodes may stop now. */
-export const askOkToStop = (node: ReadonlyArray<string>) =>
-  ask(OkToStopApi, (agent) => agent.state.okToStop({ query: { node } }), answerTime)

@@ -11,6 +11,7 @@ import { diagnose } from "../../../engines/core/diagnose.ts"
 import { titleOf } from "../../../engines/core/leadership.ts"
 import { findingsOf } from "../../../engines/core/okToStop.ts"
 import type { Move } from "../../../engines/HandOver.ts"
+import { lagOf, readForStop } from "../../../engines/readForStop.ts"
 import { changedSettings, missingSettings } from "../core/changedSettings.ts"
 import { sampleOf } from "../core/checkData.ts"
 import { failureLines, findingLines } from "../core/failureLines.ts"
@@ -112,15 +113,21 @@ const takeStep = Effect.fnUntraced(function* <R>(run: Run<R>) {
   return step._tag === "Done"
 })
 
-/** Handovers count as waiting, so that `--wait` also ends a leadership that keeps coming back. */
-const decide = Effect.fnUntraced(function* <R>(run: Run<R>) {
+const chooseStep = Effect.fnUntraced(function* <R>(run: Run<R>) {
   const { result, samples = [] } = run.request
   // Why a node is overdue may show only in its certificates or its data.
   const isReturning = result !== undefined && waitedMillis(samples, result.endedAtMillis) < usualReturnMillis
   yield* look(run, isReturning ? "fresh" : "thorough")
   yield* noteChangedSettings(run)
   yield* rememberMissingSettings(run)
-  const step = nextStep(run.request, run.view)
+  return nextStep(run.request, run.view)
+})
+
+/** Handovers count as waiting, so that `--wait` also ends a leadership that keeps coming back. */
+const decide = Effect.fnUntraced(function* <R>(run: Run<R>) {
+  const step = yield* readForStop(chooseStep(run), ({ _tag }) =>
+    _tag === "Run" ? (run.view.lagMs ?? lagOf(run.view.reading)) : 0
+  )
   if (step._tag === "Wait")
     return yield* new NotYet({
       reason: step.reasons.map(printable).join("\n"),

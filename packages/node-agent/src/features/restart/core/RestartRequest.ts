@@ -77,6 +77,8 @@ export interface View {
   readonly draining: ReadonlyArray<string>
   /** Why no member may restart now. */
   readonly obstacle?: string | undefined
+  /** The lag of an agent's reading, as in `readForStop.ts`. */
+  readonly lagMs?: number | undefined
   /** Who chooses the group's next leader in a handover; undefined if it cannot be handed over. */
   readonly chooserOf: (group: ReplicaGroup) => "we" | "engine" | undefined
 }

@@ -8,6 +8,7 @@ import { HandOverFailed } from "../../../../src/engines/HandOver.ts"
 import { takeSteps } from "../../../../src/features/restart/cli/takeSteps.ts"
 import { nodesOf } from "../../../../src/features/restart/core/nodesOf.ts"
 import { requestOf } from "../../../../src/features/restart/core/requestOf.ts"
+import { groupOf, readingOf } from "../../../support/engineReadings.ts"
 import { plainTerms } from "../core/simulatedEngine.ts"
 
 /** `n1` restarts. It is silent without a run id. */
@@ -213,5 +214,28 @@ it.effect("prints the remedy for a node that stays down only once", () =>
     )
     assert.match(failure, /^gave up after 1m\n {2}n1 does not answer/)
     assert.strictEqual(count([...(yield* TestConsole.errorLines), failure].join("\n"), "check its host"), 1)
+  }).pipe(withVirtualTime)
+)
+
+it.effect.each([
+  { source: "the word of a member's peers", doubt: { isReachedByPeers: true }, lagMs: undefined },
+  { source: "what the agents have kept", doubt: {}, lagMs: 2000 }
+])("runs no command on $source, which may be older than a death", ({ doubt, lagMs }) =>
+  Effect.gen(function* () {
+    const viewWith = (n2, state) => {
+      const group = groupOf("main", { n3: "current", n1: "current", n2: state })
+      const reading = readingOf([{ name: "n1", runId: "old" }, { name: "n2", ...n2 }, { name: "n3" }], group)
+      return { reading, nodes: nodesOf(reading), draining: [], chooserOf: () => "we", lagMs }
+    }
+    const before = viewWith(doubt, "current")
+    const after = viewWith({ silence: { cause: "refused", detail: "refused" } }, "down")
+    const views = [before, before]
+    yield* Effect.forkChild(
+      Effect.delay(
+        Effect.sync(() => void (views[0] = after)),
+        1500
+      )
+    )
+    assert.match(yield* restart(views), /not ok to stop n1/)
   }).pipe(withVirtualTime)
 )
