@@ -29,7 +29,7 @@ import type { EtcdOptions } from "./EtcdOptions.ts"
 import type { EtcdMetrics, EtcdState, EtcdStatus, EtcdSurvey } from "./EtcdSurvey.ts"
 import { askPeerPortOf, findPeerPort, get, readMetrics } from "./peerPort.ts"
 import { decodeMembers, decodePeerList, decodeRangeHeader, decodeStatus } from "./replies.ts"
-import { watchLinks } from "./watchLinks.ts"
+import { makeWatchLinks } from "./watchLinks.ts"
 import { withGrpc } from "./withGrpc.ts"
 
 /** Makes `inspect`. Its reads may hang, so it has connections of its own. */
@@ -55,6 +55,8 @@ interface Cluster extends EtcdEndpoint {
   readonly client: Client
   /** Origins of the members that may give a token while the local one is down. Empty until the first reading. */
   voters: ReadonlyArray<string>
+  /** By origin, the process and its number of slow syncs when its disk was last watched. */
+  readonly watchedSyncs: Map<string, string>
 }
 
 const makeSurvey = (
@@ -64,7 +66,7 @@ const makeSurvey = (
 ): SurveyCluster<EtcdSurvey> => {
   const { auth, origin: local, tls } = endpoint
   const client: Client = makeEtcdClient(http, endpoint, () => cluster.voters)
-  const cluster: Cluster = { ...endpoint, http, client, voters: [] }
+  const cluster: Cluster = { ...endpoint, http, client, voters: [], watchedSyncs: new Map() }
   const surveyCluster = makeSurveyCluster({
     local,
     tls,
@@ -72,7 +74,7 @@ const makeSurvey = (
     askAgain: (origin, before: EtcdState, timeout) => askAgain(client, origin, before, timeout),
     askLeader: (leader, ids, timeout) => askLeader(cluster, leader, ids, timeout),
     askPeerPort: (member, timeout) => askPeerPortOf(cluster, member, timeout),
-    watchLinks: (view, timeout) => watchLinks(cluster, view, timeout),
+    watchLinks: makeWatchLinks(cluster),
     askData: (view, timeout) =>
       Effect.zipWith(
         askHashes(client, view, timeout),
@@ -149,7 +151,10 @@ const withLaterStalls = (
     ? Effect.map(readAgain, (later) => (later === undefined ? metrics : { ...metrics, laterSyncs: later.syncs }))
     : Effect.succeed(metrics)
 
-/** The metrics count since the member's start, so a slow disk is watched for a while: it may have been fixed. */
+/**
+ * The metrics count since the member's start, so a slow disk is watched for a while: it may have been fixed. It is not
+ * watched again until a further sync has been slow.
+ */
 const watchSyncs = Effect.fnUntraced(function* <E>(
   cluster: Cluster,
   origin: string,
@@ -159,10 +164,14 @@ const watchSyncs = Effect.fnUntraced(function* <E>(
   const [took, result] = yield* Effect.timed(askMetrics)
   const metrics = Result.getOrUndefined(result)
   if (metrics === undefined || !hasSlowDisk(metrics)) return result
+  const history = `${metrics.startTime} ${metrics.syncs.slow}`
+  if (cluster.watchedSyncs.get(origin) === history) return result
   const left = Duration.min(Duration.subtract(timeout, took), Duration.millis(1500))
   yield* Effect.sleep(Duration.times(left, 0.7))
   const later = yield* Effect.orElseSucceed(readMetrics(cluster, origin, Duration.times(left, 0.3)), () => undefined)
-  return later === undefined ? result : Result.succeed({ ...metrics, laterSyncs: later.syncs })
+  if (later === undefined) return result
+  cluster.watchedSyncs.set(origin, history)
+  return Result.succeed({ ...metrics, laterSyncs: later.syncs })
 })
 
 /**

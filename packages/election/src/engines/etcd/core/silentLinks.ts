@@ -12,11 +12,13 @@ import type { EtcdRunning, EtcdView } from "./EtcdFacts.ts"
 export const heartbeatMillis = 5000 / 3
 
 /**
- * Two probers each record a result 5 s after the start, and then every 30 s, or every 5 s while they fail. `Date` is
- * rounded down.
+ * How many more results a member's probes of this peer have than if none had failed. Two probers each record a result 5
+ * s after the start, and then every 30 s, or every 5 s while they fail. `Date` is rounded down.
  */
-const hasFailedProbes = ({ probes, uptimeSeconds }: EtcdMetrics, peer: string): boolean =>
-  uptimeSeconds !== undefined && (probes?.get(peer) ?? 0) > 2 * (1 + Math.floor((uptimeSeconds - 3) / 30))
+export const surplusProbes = ({ last: { metrics } }: EtcdRunning, peer: string): number =>
+  metrics?.uptimeSeconds === undefined
+    ? 0
+    : (metrics.probes?.get(peer) ?? 0) - 2 * (1 + Math.floor((metrics.uptimeSeconds - 3) / 30))
 
 const uptimeOf = ({ last }: EtcdRunning): number => last.metrics?.uptimeSeconds ?? Infinity
 
@@ -30,14 +32,12 @@ export const doubtfulLinks = ({ leader, running }: EtcdView): ReadonlyArray<read
   const youngestFirst = running
     .filter(({ id, isVoter }) => isVoter && leader !== undefined && id !== leader.id)
     .toSorted((a, b) => uptimeOf(a) - uptimeOf(b))
-  return youngestFirst.flatMap((one, index) => {
-    const { metrics } = one.last
-    return youngestFirst
+  return youngestFirst.flatMap((one, index) =>
+    youngestFirst
       .slice(index + 1)
-      .filter((other) => reportsUp(one, other) && reportsUp(other, one))
-      .filter(({ id }) => metrics !== undefined && hasFailedProbes(metrics, id))
+      .filter((other) => reportsUp(one, other) && reportsUp(other, one) && surplusProbes(one, other.id) > 0)
       .map((other) => [one, other] as const)
-  })
+  )
 }
 
 /**
