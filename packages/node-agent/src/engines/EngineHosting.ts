@@ -146,6 +146,8 @@ export interface EngineProcesses {
   readonly versions?: EngineVersions
   /** Whether the replica is rewriting its data, and may not respond until it is done. */
   isDefragmenting?(dataDirectory: string): Effect.Effect<boolean>
+  /** Whether a process with this last output has exited because its group has removed it. */
+  saysRemoved?(output: string): boolean
   /** Without it, its groups have no backups. */
   readonly backup?: {
     /** Paths below the data directory, which together are about as large as a backup. */

@@ -19,6 +19,7 @@
  * - A process that exits within 30 s has failed to start. The pause before the next start doubles, up to a minute.
  *   After five failures in a row the replica is reported as broken, but the starts continue, because the cause may pass
  *   (`core/restarts.ts`).
+ * - A process that says that its group has removed it has not failed, and is left for the coordinator to retire.
  * - A stop for a full disk, a suspension or a tenant's limit is no failure. The replica stays enabled, and starts when
  *   the hold ends (`watchHolds.ts`).
  * - After a boot, a poll starts nothing until `startGate.ts` allows it, because the group may have been deleted
@@ -32,6 +33,7 @@ import { errorIn } from "./core/errorIn.ts"
 import {
   afterFailure,
   afterPoll,
+  afterRemoval,
   afterStart,
   failuresMax,
   noFailures,
@@ -145,6 +147,8 @@ const makeLauncher = (home: ReplicaHome) => {
       last = { offset: yield* Effect.orElseSucceed(logSize(log), () => 0), flags: profile.flags }
       return yield* home.launch(profile, reason)
     }),
+    /** The end of the log if an earlier agent has launched the process. */
+    output: Effect.suspend(() => Effect.orElseSucceed(logSince(log, last?.offset ?? 0), () => "")),
     describeExit: Effect.gen(function* () {
       const { flags = [], offset } = last ?? {}
       const output = offset === undefined ? "" : yield* Effect.orElseSucceed(logSince(log, offset), () => "")
@@ -222,6 +226,7 @@ const makeRunner = (
   { noteState, whileRunning }: Notes
 ) => {
   let restarts = noFailures
+  let isExitJudged = false
   const { name } = home.record()
   const launcher = makeLauncher(home)
   const { isRunning, runnable, shouldRun } = conditionsOf(parts, home, holds.why)
@@ -229,6 +234,7 @@ const makeRunner = (
     const profile = checked === undefined ? runnable() : Effect.succeed(checked)
     const result = yield* Effect.result(Effect.flatMap(profile, (one) => launcher.launch(one, reason)))
     const now = yield* monotonicMillis
+    isExitJudged = result._tag === "Failure"
     if (result._tag === "Success") return void (restarts = afterStart(restarts, now))
     restarts = afterFailure(restarts, now, result.failure.message)
     return yield* result.failure
@@ -244,8 +250,10 @@ const makeRunner = (
         restarts = noFailures
         return noteState(held, now)
       }
-      restarts = afterPoll(restarts, runs, now)
-      noteState(runs ? "running" : "exited", now)
+      const isRemoved = !runs && !isExitJudged && parts.engine.saysRemoved?.(yield* launcher.output) === true
+      isExitJudged = !runs
+      restarts = isRemoved ? afterRemoval(now) : afterPoll(restarts, runs, now)
+      noteState(runs ? "running" : isRemoved ? "stopped" : "exited", now)
       if (!runs || restarts === noFailures) yield* Effect.ignore(settleUpgrade(home, runs))
       if (runs && restarts === noFailures) yield* endProbation(home)
       if (runs) return yield* Effect.andThen(Effect.ignore(adoptFiles(parts, home)), whileRunning)

@@ -44,6 +44,8 @@ export const etcdProcesses = (login: () => EtcdConfig, key: string): EngineProce
       const names = await readdir(join(dataDirectory, "member/snap")).catch(() => [])
       return names.some((name) => name.startsWith("db.tmp"))
     }),
+  // A client's text appears in the log only inside quotation marks, and its own quotation marks are escaped.
+  saysRemoved: (output) => /(^[^"\n]*|[{,]"msg":")data-dir used by this member must be removed/m.test(output),
   backup: {
     files: ["member/snap/db"],
     stream: ({ url }) => streamSnapshot({ engine: login(), key }, url),

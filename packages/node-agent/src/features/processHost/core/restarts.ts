@@ -30,6 +30,16 @@ export const afterFailure = ({ failures }: Restarts, now: number, cause?: string
   cause
 })
 
+/**
+ * The coordinator stops a removed replica long before this pause ends. If it does not, the engine may have been wrong,
+ * and one more start does no harm.
+ */
+export const afterRemoval = (now: number): Restarts => ({
+  failures: 0,
+  notBefore: now + 600_000,
+  cause: "its group has removed it"
+})
+
 export const afterPoll = (restarts: Restarts, isRunning: boolean, now: number): Restarts => {
   if (restarts.startedAt === undefined) return restarts
   if (!isRunning) return afterFailure(restarts, now)
