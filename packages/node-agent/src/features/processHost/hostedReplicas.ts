@@ -48,7 +48,7 @@ export const hostedReplicas = Effect.fnUntraced(function* (
     if (known !== undefined && known.spec?.id === wanted.spec?.id) return known
     const problem =
       known === undefined
-        ? (directory.unreadable.get(keyOf(wanted)) ?? nameProblem(wanted))
+        ? (directory.unreadable.get(keyOf(wanted))?.message ?? nameProblem(wanted))
         : `${wanted.name} belongs to another group of the name ${wanted.group}`
     if (problem !== undefined) return yield* new Refused({ message: problem })
     const held = [...all.values()].map(({ home }) => portOf(home.record()))

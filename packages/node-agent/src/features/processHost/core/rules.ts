@@ -19,7 +19,7 @@ export interface Uncompacted {
 export interface HostFacts {
   readonly node: string
   /** Why the record in a replica's directory cannot be read. */
-  readonly unreadable: ReadonlyArray<string>
+  readonly unreadable: ReadonlyArray<{ readonly _tag: string; readonly message: string }>
   readonly clones: ReadonlyArray<Clone>
   /** Why a profile with `confine: true` cannot run here. */
   readonly cannotConfine?: string | undefined
@@ -32,9 +32,10 @@ const unreadableRecord = rule({
   code: "replicas.unreadableRecord",
   level: "problem",
   detect: ({ node, unreadable }: HostFacts) => (unreadable.length === 0 ? [] : [{ members: [node], unreadable }]),
-  summary: ({ unreadable }) => `the host ignores a replica's directory: ${unreadable.join("; ")}`,
+  summary: ({ unreadable }) =>
+    `the host ignores a replica's directory: ${unreadable.map(({ message }) => message).join("; ")}`,
   remedy: ({ unreadable }) =>
-    unreadable.some((why) => why.startsWith("cannot read"))
+    unreadable.some(({ _tag }) => _tag !== "DataDamaged")
       ? "make the file readable, with chown -R if it belongs to another user; then restart the agent"
       : "restore the file, or end the replica's process and move its directory away; then restart the agent",
   page: {

@@ -5,7 +5,7 @@ import { join } from "node:path"
 import { makeFolder } from "@coterie/membership/internal/replaceFile"
 import { Effect, Result, Schema } from "effect"
 
-import { Refused, tryTo } from "../../../hosting/replicaFailure.ts"
+import { DataDamaged, Refused, tryTo, type ReplicaFailure } from "../../../hosting/replicaFailure.ts"
 import type { HostKeys } from "../config.ts"
 import { readJson, writeJson } from "../jsonFile.ts"
 import { removedIn } from "../removedReplicas.ts"
@@ -52,17 +52,17 @@ export const openHostDirectory = Effect.fnUntraced(function* (keys: HostKeys, ow
 const readReplicas = Effect.fnUntraced(function* (directory: string) {
   const names = yield* tryTo(`read ${directory}`, () => readdir(directory))
   const records: Array<ReplicaRecord> = []
-  const unreadable = new Map<string, string>()
+  const unreadable = new Map<string, ReplicaFailure>()
   for (const name of names.filter((one) => one.includes("@"))) {
     const file = join(directory, name, replicaFiles.record)
     const read = yield* Effect.result(readJson(file, ReplicaRecord))
-    if (Result.isFailure(read)) unreadable.set(name, read.failure.message)
+    if (Result.isFailure(read)) unreadable.set(name, read.failure)
     else if (read.success === undefined) {
       // A crash in `prepare` leaves a directory without a record, and without data.
       const files = yield* tryTo(`read ${name}`, () => readdir(join(directory, name)))
-      if (files.includes(replicaFiles.data)) unreadable.set(name, `${file} is missing`)
+      if (files.includes(replicaFiles.data)) unreadable.set(name, new DataDamaged({ message: `${file} is missing` }))
     } else if (keyOf(read.success) === name) records.push(read.success)
-    else unreadable.set(name, `${file} belongs to another directory`)
+    else unreadable.set(name, new DataDamaged({ message: `${file} belongs to another directory` }))
   }
   return { records, unreadable }
 })

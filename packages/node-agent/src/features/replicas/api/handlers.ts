@@ -154,7 +154,7 @@ const creatingWith =
   (checkPort: Effect.Success<ReturnType<typeof makeCheckPort>>, coordinator: Coordinator, tenants: Tenants) =>
   <E, R>(
     wanted: CreateRequest & Pick<Tenancy, "clientCa" | "maxBytes">,
-    create: (request: CreateRequest) => Effect.Effect<GroupChange, E, R>
+    create: (request: CreateRequest) => Effect.Effect<GroupChange & { readonly existed?: boolean | undefined }, E, R>
   ) =>
     Effect.gen(function* () {
       yield* checkPort(wanted.port)
@@ -164,7 +164,7 @@ const creatingWith =
       const tenancy = { clientCa: settings.clientCa ?? undefined, maxBytes: wanted.maxBytes }
       const change = yield* create({ ...wanted, tenancy: tenancyKey(tenancy) === "" ? undefined : tenancy })
       // A group that exists already may have other settings than the request.
-      return change.sentences[0]?.endsWith("exists already") === true
+      return change.existed === true
         ? change
         : { ...change, sentences: [...change.sentences, ...sentences, ...warnings] }
     })

@@ -37,7 +37,12 @@ export type CreateRequest = typeof CreateRequest.Type
 export const createCall = PeerCall.make({
   name: "replicas.create",
   request: CreateRequest,
-  reply: Schema.Struct({ ...GroupChange.fields, order: Schema.optional(BootstrapCommand) }),
+  reply: Schema.Struct({
+    ...GroupChange.fields,
+    order: Schema.optional(BootstrapCommand),
+    /** The group was there before this request. */
+    existed: Schema.optional(Schema.Boolean)
+  }),
   ...limits
 })
 

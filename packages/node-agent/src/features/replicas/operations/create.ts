@@ -37,7 +37,6 @@ import { powerCutRemedy } from "../model/core/powerCutRemedy.ts"
 import { refuse } from "../model/errors.ts"
 import type { BootstrapCommand } from "../model/nodeCalls.ts"
 import type { GroupSpec, RegistryEntry } from "../model/RegistryEntry.ts"
-import type { GroupChange } from "../model/responses.ts"
 import { type ActiveRound, type GroupTools, refreshNodes, snapshotOf } from "../reconciler/GroupTools.ts"
 import { announce } from "../reconciler/recordStep.ts"
 import { whyUnable } from "../scheduler/core/explainTargets.ts"
@@ -96,7 +95,7 @@ export const createGroup = Effect.fnUntraced(function* (request: CreateRequest, 
   if (founded === undefined) {
     const isDone = id !== undefined && backupAt === undefined
     const sentence = `group ${group} ${isDone ? "exists already" : "can be created"}`
-    return { group, id, isDone, sentences: [sentence] } satisfies GroupChange
+    return { group, id, isDone, sentences: [sentence], existed: isDone }
   }
   const { node, order } = founded
   const tellNodes = concernsAllNodes(registry.entries.get(group)) ? refreshNodes(group, tools) : Effect.void
