@@ -63,6 +63,7 @@ export const shareOperationStatus = Effect.gen(function* () {
     )
   )
   yield* status.reportFindings("decommission", {
+    isFromLeader: true,
     read: Effect.zipWith(current, Effect.map(members, livingAgents), (operations, living) => {
       const voters = voterIds(agents.current().list)
       const lost = operations.decommissioned.filter((node) => voters.includes(node) && !living.includes(node))

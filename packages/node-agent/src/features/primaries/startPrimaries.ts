@@ -68,10 +68,11 @@ const reportPlacement = Effect.fnUntraced(function* (placer: Placer) {
   const ofLeader = yield* shareFromLeader(findingsCall, () =>
     Effect.map(placer.findings, (findings) => ({ findings, problems: [], notes: [] }))
   )
-  const findings = Effect.flatMap(ofLeader(), (reply) =>
-    reply === undefined ? placer.findings : Effect.succeed(reply.findings)
-  )
-  yield* (yield* Status).reportFindings("primaries", { read: Effect.all({ findings }) })
+  const read = Effect.gen(function* () {
+    const reply = yield* ofLeader()
+    return { findings: reply?.findings ?? (yield* placer.findings), isUnknown: reply === undefined }
+  })
+  yield* (yield* Status).reportFindings("primaries", { read, isFromLeader: true })
 })
 
 const makeExplain = Effect.fnUntraced(function* (

@@ -53,7 +53,11 @@ const placementLayer = (settings: RebalancerConfig["rebalancer"]) =>
     Effect.gen(function* () {
       const balance = yield* ShardBalance
       yield* (yield* Status).reportFindings("rebalancer", {
-        read: Effect.map(balance.progress, (ofLeader) => ({ findings: ofLeader?.findings ?? [] }))
+        read: Effect.map(balance.progress, (ofLeader) => ({
+          findings: ofLeader?.findings ?? [],
+          isUnknown: ofLeader === undefined
+        })),
+        isFromLeader: true
       })
       yield* registerShardWorkloads
       yield* serveBalance(shardBalancer(balance))

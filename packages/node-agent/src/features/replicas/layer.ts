@@ -243,21 +243,25 @@ const showStatus = Effect.fnUntraced(function* (coordinator: Coordinator, latest
   )
   const ownFindings = Effect.map(monotonicMillis, (now) => {
     const state = latest()
-    return { findings: typeof state === "object" ? applyRules(replicasRules, { ...state, now }) : [] }
+    return typeof state === "object"
+      ? { findings: applyRules(replicasRules, { ...state, now }) }
+      : { findings: [], isUnknown: true }
   })
   const read = Effect.flatMap((yield* Membership).members, (members) => {
     const gone = new Set(members.flatMap(({ id, state }) => (state === "dead" || state === "left" ? id : [])))
     return Effect.match(coordinator.status(), {
-      onSuccess: ({ causes = [], findings }) => ({ findings, causesOf: () => causes }),
+      onSuccess: ({ causes = [], findings }) => ({ findings, isUnknown: false, causesOf: () => causes }),
       onFailure: ({ message }) => ({
         findings: noCoordinator.find(message),
+        isUnknown: true,
         causesOf: (all: ReadonlyArray<Finding>) => deadMachinesIn(gone, all)
       })
     })
   })
   yield* status.reportFindings("replicas", {
     // A custom host has its own ways to add and start machines.
-    read: hasRegistry ? read : Effect.map(read, ({ findings }) => ({ findings })),
+    read: hasRegistry ? read : Effect.map(read, ({ findings, isUnknown }) => ({ findings, isUnknown })),
+    isFromLeader: true,
     watch: (report) => Effect.forever(Effect.delay(Effect.flatMap(ownFindings, report), interval))
   })
 })

@@ -56,6 +56,7 @@ const reportSlots = Effect.fnUntraced(function* ({ membership }: SlotsConfig) {
   yield* status.show(valkeyStatus, provide(Effect.map(clusterState("survey"), ({ table }) => valkeySummary(table))))
   yield* status.reportFindings("slots", {
     read: provide(slotFindings("survey")),
+    isFromLeader: true,
     watch: (report) => {
       let isUnconfirmed = false
       return Effect.gen(function* () {

@@ -5,6 +5,7 @@ import { Duration, Effect, type Latch, Metric, Option } from "effect"
 
 import { CurrentConfig } from "../../config/CurrentConfig.ts"
 import { leavesVerdictOpen } from "../../engines/core/diagnose.ts"
+import { unreadableRule } from "../../engines/core/rules/reading.ts"
 import { type EngineHealth, type EngineReport, findingsOf } from "../../engines/EngineHealth.ts"
 import type { Checked } from "../status/core/problemChanges.ts"
 import { Status } from "../status/Status.ts"
@@ -33,7 +34,7 @@ export const reportEngineProblems = Effect.fnUntraced(function* (
     yield* news.close
     const reports = yield* health.latest
     const state = yield* stateOf(reports)
-    const isUnconfirmed = yield* report({ findings: reports.flatMap(byEngine) })
+    const isUnconfirmed = yield* report({ findings: reports.flatMap(byEngine), isHidden: isUnreadIn(reports) })
     yield* countFindings(statusFindings(reports))
     if (isUnconfirmed) return yield* Effect.delay(confirm, confirmMillis(state))
     if (Option.isSome(yield* Effect.timeoutOption(news.await, restMillis(state)))) return reports
@@ -84,6 +85,16 @@ const byEngine = (report: EngineReport): ReadonlyArray<Finding> =>
   statusFindings([report]).map((finding) =>
     Object.assign({}, finding, { subject: `${report.name} ${finding.subject}` })
   )
+
+/** An engine that cannot be read shows none of its other problems, and has not resolved them. */
+const isUnreadIn =
+  (reports: Reports) =>
+  ({ code, subject = "" }: Finding): boolean =>
+    code !== unreadableRule.code &&
+    reports.some(
+      ({ diagnosis, name }) =>
+        subject.startsWith(`${name} `) && diagnosis.findings.some((one) => one.code === unreadableRule.code)
+    )
 
 const findingCount = Metric.gauge("engine_findings", {
   description: "Findings about the engine, by code and level: outage, problem or note"

@@ -19,11 +19,15 @@ export interface FindingSource {
     readonly causesOf?: ((findings: ReadonlyArray<Finding>) => ReadonlyArray<Finding>) | undefined
     /** When the facts were read, in RFC 3339, if that was earlier than now. */
     readonly asOf?: string | undefined
+    /** The source cannot tell now what else holds, so none of its problems is reported as resolved. */
+    readonly isUnknown?: boolean | undefined
   }>
+  /** The agents' leader finds them. After a new term has begun, a problem then stays open until it could be found again. */
+  readonly isFromLeader?: boolean | undefined
   /**
    * Replaces the default watch, which calls `read` every three heartbeats. It runs forever and passes each check to
    * `report`, which returns whether a new problem awaits its confirmation. Like any other loop, it fails liveness if it
-   * dies.
+   * dies. A check with `isUnknown` makes the agent call `read`, but only to follow the problems that are open.
    */
   readonly watch?: ((report: (checked: Checked) => Effect.Effect<boolean>) => Effect.Effect<never>) | undefined
 }

@@ -51,7 +51,7 @@ const readTimeout = Duration.seconds(9)
 /** Turns a defect or a hang into a finding, so that one feature cannot take the whole status with it. */
 const orFinding = <A>(part: string, read: Effect.Effect<A>) => {
   const failed = (error: string) =>
-    Effect.succeed<Fields>({ values: {}, findings: featureUnreadable.find({ part, error }) })
+    Effect.succeed({ values: {}, findings: featureUnreadable.find({ part, error }), isUnknown: true })
   return read.pipe(
     Effect.catchCause((cause) => failed(String(Cause.squash(cause)))),
     Effect.timeoutOrElse({
@@ -74,9 +74,10 @@ export const makeStatus = (
     ...report,
     findings: report.findings.map(complete)
   })
-  const reportFindings = (name: string, { read, watch }: FindingSource) =>
+  const reportFindings = (name: string, { isFromLeader, read, watch }: FindingSource) =>
     Effect.sync(() => {
       sources.set(name, {
+        isFromLeader,
         read: orFinding(`the problems of "${name}"`, Effect.map(read, completed)),
         watch: watch && ((report) => watch((checked) => report(completed(checked))))
       })

@@ -3,6 +3,7 @@ import { askLeader } from "@coterie/election"
 import { PeerCall, PeerCalls } from "@coterie/membership"
 import { Effect, Result, Schema } from "effect"
 
+import type { Checked } from "../../../runtime/status/core/problemChanges.ts"
 import { Status } from "../../../runtime/status/Status.ts"
 import { unreadableIntent } from "../core/rules.ts"
 import { type Intents, openIntents, type StoreFailure } from "./Intents.ts"
@@ -20,6 +21,8 @@ const unreadableIn = ({ agents, operations, restart }: Intents) =>
 
 const asFindings = (details: ReadonlyArray<string>) => ({ findings: unreadableIntent.find(details) })
 
+const unknown = { findings: [], isUnknown: true }
+
 /** Reports until the scope closes. Only the leader watches, so agents at rest send nothing. */
 export const reportUnreadable = Effect.gen(function* () {
   const opened = yield* Effect.result(openIntents)
@@ -29,13 +32,16 @@ export const reportUnreadable = Effect.gen(function* () {
   const here = () => unreadableIn(intents)
   yield* unreadableCall.serve(calls, here)
   const ask = askLeader(unreadableCall, { election, calls, here })
+  const ownFindings = Effect.flatMap(election.isLeader, (leads): Effect.Effect<Checked> =>
+    leads ? Effect.map(here(), asFindings) : Effect.succeed(unknown)
+  )
   yield* (yield* Status).reportFindings("intents", {
     // A missing leader is a finding of its own.
     read: Effect.match(Effect.timeout(Effect.suspend(ask), "500 millis"), {
       onSuccess: asFindings,
-      onFailure: () => asFindings([])
+      onFailure: () => unknown
     }),
-    watch: (report) =>
-      Effect.forever(Effect.delay(Effect.flatMap(Effect.map(here(), asFindings), report), "30 seconds"))
+    isFromLeader: true,
+    watch: (report) => Effect.forever(Effect.delay(Effect.flatMap(ownFindings, report), "30 seconds"))
   })
 })

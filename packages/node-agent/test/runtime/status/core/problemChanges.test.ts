@@ -5,7 +5,7 @@ import { diagnose } from "../../../../src/engines/core/diagnose.ts"
 import { groupsReading } from "../../../../src/engines/groups/groupsReading.ts"
 import { checkAgents } from "../../../../src/features/groups/checkAgents.ts"
 import type { ClusterView } from "../../../../src/features/groups/core/clusterView.ts"
-import { applyCheck, noProblems } from "../../../../src/runtime/status/core/problemChanges.ts"
+import { applyCheck, inherit, noInheritance, noProblems } from "../../../../src/runtime/status/core/problemChanges.ts"
 import { blind, gone, observation, situation } from "../../../features/groups/core/observations.ts"
 
 /** The events, and the metric after each look, when each situation lasts for two looks. */
@@ -77,4 +77,34 @@ it("a problem begins once although its sentence differs at every check", () => {
     [0, 1],
     [0, 1]
   ])
+})
+
+describe("a problem that the agents' leader has found", () => {
+  const stuck = { code: "x.stuck", level: "problem", members: [], summary: "it is stuck" }
+
+  /** Each check is 10 s after the last: its term, and "!" if it finds the problem, or "?" if it cannot tell. */
+  const endsAt = (checks: string) => {
+    let [memory, inheritance] = [noProblems, noInheritance]
+    return checks.split(" ").findIndex((check, index) => {
+      const checked = { findings: check.endsWith("!") ? [stuck] : [], isUnknown: check.endsWith("?") }
+      const now = { term: Number.parseInt(check) || undefined, nowMillis: 10_000 * index }
+      inheritance = inherit(inheritance, memory, checked, now)
+      const [next, { count, ended }] = applyCheck(memory, checked, inheritance.keys)
+      memory = next
+      if (index > 0) assert.strictEqual(count, 1 - ended.length)
+      return ended.length > 0
+    })
+  }
+
+  it("ends at once within a term, but not while the source cannot tell", () => {
+    assert.strictEqual(endsAt("1! 1! 1"), 2)
+    assert.strictEqual(endsAt("1! 1! 1? 1? 1"), 4)
+  })
+
+  it("outlasts the time without a leader, and the time that the next one needs to find it", () => {
+    assert.strictEqual(endsAt("1! 1! - - - - - - - - - - 2 2 2"), -1)
+    assert.strictEqual(endsAt("1! 1! 2! 2 2 2 2 2 2 2 2 2"), 10)
+  })
+
+  it("ends at once again when the next leader has found it too", () => assert.strictEqual(endsAt("1! 1! 2 2! 2! 2"), 5))
 })
