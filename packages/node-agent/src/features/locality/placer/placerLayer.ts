@@ -58,7 +58,7 @@ export const placerLayer = (config: LocalityConfig, parts: LocalityParts, engine
         scores: (status) => locality.scores(status),
         nextMove: (group, leader) => leaderAfter(locality, group, leader)
       })
-      yield* spreadLeaders({ calls, config, decisions, election, locality, store: groups.observer })
+      yield* spreadLeaders({ calls, config, decisions, election, history: groups.history, locality, store: groups.observer })
       yield* followDrainsAndPauses(locality, config)
       yield* recordTransfers(locality)
       yield* reportLocality(locality)

@@ -21,7 +21,7 @@ interface Decided {
  */
 export const leaderReading = (
   { groups, sights }: ClusterView,
-  { before, drained, kept }: { readonly before: LogEnds } & Decided
+  { before, drained, kept, resting }: { readonly before: LogEnds; readonly resting?: ReadonlySet<string> } & Decided
 ): { readonly reading: LeaderReading; readonly ends: LogEnds } => {
   const ends = logEnds(sights)
   const conditions = new Map<string, LeaderReading["nodes"][number]["condition"]>()
@@ -45,6 +45,7 @@ export const leaderReading = (
           leader,
           voters: voters.map(({ id }) => id),
           writes: writesPerSecond(before.get(group), ends.get(group)),
+          ...(resting !== undefined && { isResting: resting.has(group) }),
           // A group that operators keep somewhere has no other place.
           writeMillis: place === undefined ? Object.fromEntries(costs) : { [place]: 0 }
         }

@@ -5,12 +5,14 @@
 import { askLeader, campaign, Election } from "@coterie/election"
 import { onAnyLeader } from "@coterie/election/internal/preferWorkers"
 import type { LeaderLocality } from "@coterie/locality"
-import { PeerCall, type PeerCalls } from "@coterie/membership"
+import { monotonicMillis, PeerCall, type PeerCalls } from "@coterie/membership"
 import { type Overrides, makeLeaderPlanner } from "@coterie/rebalancer"
 import { Duration, Effect, Schedule, Schema, ScopedRef, Stream } from "effect"
 
 import { onReload } from "../../../runtime/reload/Reloader.ts"
 import { pinnedLeaders } from "../../drain/core/pins.ts"
+import type { ClusterView } from "../../groups/core/clusterView.ts"
+import type { LeaderHistory } from "../../groups/history/LeaderHistory.ts"
 import type { GroupObserver } from "../../groups/observe/GroupObserver.ts"
 import type { LocalityConfig } from "../config.ts"
 import { leaderReading, type LogEnds } from "./leaderReading.ts"
@@ -22,6 +24,7 @@ export interface Surroundings {
   readonly config: Pick<LocalityConfig, "locality">
   readonly decisions: Overrides["Service"] | undefined
   readonly election: Election["Service"] | undefined
+  readonly history: LeaderHistory
   readonly locality: LeaderLocality["Service"] | undefined
   readonly store: GroupObserver
 }
@@ -82,7 +85,7 @@ const followPlans = Effect.fnUntraced(function* (
   yield* planCall.serve(calls, here)
   const askForPlan = askLeader(planCall, { election, calls, here })
   const loop = Effect.ensuring(
-    makePlans(surroundings, Duration.toMillis(maxDetour), (plan) => void (current = plan)),
+    makePlans(surroundings, locality, Duration.toMillis(maxDetour), (plan) => void (current = plan)),
     Effect.sync(() => void (current = null))
   )
   yield* Effect.forkScoped(Effect.provideService(onAnyLeader(campaign(loop)), Election, election))
@@ -114,8 +117,7 @@ const followPlans = Effect.fnUntraced(function* (
     Stream.map(({ leader }) => leader),
     Stream.changes
   )
-  const versions = decisions === undefined ? Stream.succeed(0) : Stream.map(decisions.changes, ({ version }) => version)
-  yield* Stream.zipLatest(leaders, versions).pipe(
+  yield* Stream.zipLatest(leaders, versionsOf(decisions)).pipe(
     Stream.switchMap(([, version]) =>
       Stream.fromEffect(Effect.andThen(suspendPlan, Effect.repeat(followPlan(version), Schedule.spaced(interval))))
     ),
@@ -124,12 +126,26 @@ const followPlans = Effect.fnUntraced(function* (
   )
 })
 
-/** Plans again and again, but not while operators pause, or while their decisions cannot be read. */
-const makePlans = ({ decisions, store }: Surroundings, maxDetour: number, publish: (plan: typeof Plan.Type) => void) =>
+const versionsOf = (decisions: Surroundings["decisions"]) =>
+  decisions === undefined ? Stream.succeed(0) : Stream.map(decisions.changes, ({ version }) => version)
+
+/**
+ * Plans at intervals and after each decision of an operator, but not while operators pause, or while their decisions
+ * cannot be read.
+ */
+const makePlans = (
+  { decisions, history, store }: Surroundings,
+  locality: LeaderLocality["Service"],
+  maxDetour: number,
+  publish: (plan: typeof Plan.Type) => void
+) =>
   Effect.suspend(() => {
     const plan = makeLeaderPlanner({ maxDetour })
+    const restingIn = followCooldowns(history, locality)
+    // Writes are counted over at least half an interval, however soon one plan follows another.
     let before: LogEnds = new Map()
-    return Effect.gen(function* () {
+    let next = { ends: before, atMillis: -Infinity }
+    const round = Effect.gen(function* () {
       const decided = yield* decisions?.read ?? Effect.undefined
       if (decided !== undefined && decided.paused !== null) return
       const drained = new Set(decided?.drained)
@@ -138,8 +154,43 @@ const makePlans = ({ decisions, store }: Surroundings, maxDetour: number, publis
         decided?.pins ?? [],
         situation.groups.map(({ group }) => group)
       )
-      const { ends, reading } = leaderReading(situation, { before, drained, kept })
-      before = ends
+      const atMillis = yield* monotonicMillis
+      const isDue = atMillis - next.atMillis >= Duration.toMillis(interval) / 2
+      if (isDue) before = next.ends
+      const { ends, reading } = leaderReading(situation, {
+        before,
+        drained,
+        kept,
+        resting: yield* restingIn(situation)
+      })
+      if (isDue) next = { ends, atMillis }
       publish({ wanted: Object.fromEntries(plan(reading).wanted), version: decided?.version ?? 0 })
-    }).pipe(Effect.ignore, Effect.repeat(Schedule.spaced(interval)))
+    })
+    return Stream.changes(versionsOf(decisions)).pipe(
+      Stream.switchMap(() => Stream.fromEffect(Effect.repeat(Effect.ignore(round), Schedule.spaced(interval)))),
+      Stream.runDrain
+    )
   })
+
+/** The causes of the handovers that start a cooldown. An operator's transfer and an election start none. */
+const causesOfCooldown = new Set(["drain", "locality", "pin"])
+
+/**
+ * Returns a function that names the groups in their cooldown. A plan that moved them would wait for that to end, while
+ * other groups could move at once. The history also shows a drain between two plans, or before this agent was elected.
+ */
+const followCooldowns = (history: LeaderHistory, locality: LeaderLocality["Service"]) => {
+  const movedAt = new Map<string, number>()
+  let lastTwo: ReadonlyArray<string> = []
+  return Effect.fnUntraced(function* ({ groups }: ClusterView) {
+    const leaders = groups.map(({ leader }) => leader).join()
+    // The history costs a call to every agent. A change's cause may be recorded a moment after the change is seen.
+    if (lastTwo.length < 2 || lastTwo.some((earlier) => earlier !== leaders))
+      for (const { atMillis, cause, group } of yield* history.all)
+        if (group !== undefined && causesOfCooldown.has(cause?.kind ?? "")) movedAt.set(group, atMillis)
+    lastTwo = [...lastTwo.slice(-1), leaders]
+    const sinceMillis = (yield* monotonicMillis) - Duration.toMillis(locality.options.cooldown)
+    for (const [group, atMillis] of movedAt) if (atMillis <= sinceMillis) movedAt.delete(group)
+    return new Set(movedAt.keys())
+  })
+}

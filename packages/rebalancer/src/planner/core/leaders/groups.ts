@@ -11,6 +11,11 @@ export interface LeaderGroup {
   readonly writes: number
   /** What a write costs in milliseconds, by the node that would lead. A voter without a number gets no leader. */
   readonly writeMillis: Readonly<Record<string, number>>
+  /**
+   * Whether the group is in the cooldown after a handover. Its leader then moves only if it must. Default: for ten
+   * rounds after the planner has seen a plan or a drain move it.
+   */
+  readonly isResting?: boolean | undefined
 }
 
 /**

@@ -43,7 +43,7 @@ export const makeLeaderPlanner = (settings: LeaderSettings): ((reading: LeaderRe
     const plan = planLeaders(reading, settings, {
       rates: load,
       doubt,
-      resting: new Set(resting.keys()),
+      resting: new Set(reading.groups.filter(({ id, isResting = resting.has(id) }) => isResting).map(({ id }) => id)),
       ...(memory.plan === undefined ? {} : { wanted: memory.plan.wanted })
     })
     memory = {
