@@ -1,7 +1,7 @@
 /** Declares and checks the section `replicas` of the configuration. */
 import { Schema } from "effect"
 
-import { durationBetween, issueAt, oneOf, percentUpTo, withDefault } from "../../config/configValues.ts"
+import { durationBetween, issueAt, oneOf, optional, percentUpTo, withDefault } from "../../config/configValues.ts"
 import type { ConfigWith } from "../../config/runtimeConfig.ts"
 import { enginesOf } from "../../config/sections/backendSchema.ts"
 import type { Engines } from "../../engines/Engines.ts"
@@ -29,10 +29,9 @@ const replicasKeys = {
     "10s",
     "Time between two calls of the host's `list` and `wanted`. A change of members or drains takes effect at once."
   ),
-  movesPerNode: withDefault(
+  movesPerNode: optional(
     Schema.Int.annotate(movesMessage).check(Schema.isBetween({ minimum: 1, maximum: 100 }, movesMessage)),
-    2,
-    "How many replicas may move to or from one node at a time."
+    "How many replicas may move to or from one node at a time. Default: 2 of 256 MiB or more, and up to 8 smaller ones."
   ),
   backpressureCpu: withDefault(
     percentUpTo(100),

@@ -39,7 +39,7 @@ export interface Policy {
   readonly isPaused: boolean
   /** Why a stored intent cannot be decoded. No step is taken meanwhile. */
   readonly unreadable?: string | undefined
-  readonly movesPerNode: number
+  readonly movesPerNode?: number | undefined
   readonly backpressureCpu: number
 }
 

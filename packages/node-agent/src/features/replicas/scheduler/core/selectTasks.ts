@@ -94,13 +94,28 @@ export const balancingHolds = ({ nodes }: ClusterStatus, policy: Policy): Readon
   ]
 }
 
-const endsOf = ({ cause, from, to }: Omit<PlannedMove, "group">) =>
-  from === undefined || cause === "dead" ? [to] : [from, to]
+const endsOf = ({ cause, from, to }: PlannedMove) => (from === undefined || cause === "dead" ? [to] : [from, to])
 
-const makeSlots = (cluster: ClusterStatus, limit: number) => {
+/** By default, a node has two slots. A group of this size fills one, and a smaller group its share of one. */
+const defaultSlots = 2
+const slotBytes = 256 * 2 ** 20
+
+/** Even an empty replica costs a process and a dozen steps. */
+const shareMin = 1 / 4
+
+/** A directory may be much larger than the database that is copied, as with etcd's preallocated log. */
+const shareOf = (group: CoordinatedGroup | undefined): number => {
+  const sizes = group?.replicas.flatMap(({ databaseBytes, sizeBytes }) => databaseBytes ?? sizeBytes ?? []) ?? []
+  return sizes.length === 0 ? 1 : Math.min(1, Math.max(shareMin, Math.max(...sizes) / slotBytes))
+}
+
+/** A move begins while any part of a slot is free, so that small moves cannot keep a large one waiting. */
+const makeSlots = (cluster: ClusterStatus, movesPerNode: number | undefined) => {
+  const limit = movesPerNode ?? defaultSlots
   const used = new Map<string, number>()
-  const use = (move: Omit<PlannedMove, "group">) => {
-    for (const node of endsOf(move)) used.set(node, (used.get(node) ?? 0) + 1)
+  const use = (move: PlannedMove) => {
+    const share = movesPerNode === undefined ? shareOf(cluster.groups.get(move.group)) : 1
+    for (const node of endsOf(move)) used.set(node, (used.get(node) ?? 0) + share)
   }
   for (const {
     group,
@@ -111,7 +126,7 @@ const makeSlots = (cluster: ClusterStatus, limit: number) => {
     const beginning = cluster.beginning.get(group)
     if (beginning !== undefined) use(beginning)
     else if (move !== undefined && !isStalled({ progress }) && !isSuspended(registered))
-      use({ from: sourceOf(move, cluster), to: move.node, cause: move.cause })
+      use({ group, from: sourceOf(move, cluster), to: move.node, cause: move.cause })
   }
   return {
     take: (move: PlannedMove): boolean => {

@@ -55,3 +55,33 @@ it("the unfinished move of a suspended group takes no slot from a repair", () =>
     ["other"]
   )
 })
+
+const mebibyte = 2 ** 20
+
+it.each([
+  { groups: "empty", replica: { databaseBytes: 20_000, sizeBytes: 128 * mebibyte }, begun: 8 },
+  { groups: "middling", replica: { sizeBytes: 128 * mebibyte }, begun: 4 },
+  { groups: "large", replica: { databaseBytes: 4096 * mebibyte }, begun: 2 },
+  { groups: "unmeasured", replica: {}, begun: 2 },
+  { groups: "empty", replica: { databaseBytes: 20_000 }, movesPerNode: 3, begun: 3 }
+])(
+  "moves $begun $groups groups to a node at a time, with movesPerNode $movesPerNode",
+  ({ begun, movesPerNode, replica }) => {
+    const names = Array.from({ length: 12 }, (_, index) => `g${index}`)
+    const statusOf = (group) => ({ group, wanted: 3, voters: [], replicas: [replica], moves: [], isSettled: true })
+    const cluster = {
+      groups: new Map(names.map((name) => [name, statusOf(name)])),
+      nodes: new Map(),
+      beginning: new Map()
+    }
+    const plan = {
+      moves: new Map(names.map((group) => [group, { group, to: "n9", cause: "balance" }])),
+      drops: new Map()
+    }
+    const tasks = selectTasks(cluster, plan, { ...policy, movesPerNode }, { busy: new Set(), now: 0 })
+    assert.lengthOf(
+      tasks.filter(({ planned }) => planned !== undefined),
+      begun
+    )
+  }
+)
