@@ -89,7 +89,11 @@ export const agentCases = [
   ["agent.rejectsUs", gone({ refuses: true }), "n2 is running but rejects"],
   ["agent.missing", gone({ unwatched: ["r2"] }), "r2 has no live agent"],
   ["agent.mixedKeys", [ring("n1", "old"), ring("n2", "new"), { node: "n3" }], "(old on n1; new on n2)"],
-  ["replicas.unreadableRecord", { node: "a", unreadable: ["x is damaged"], clones: [] }, "x is damaged"],
+  [
+    "replicas.unreadableRecord",
+    { node: "a", unreadable: [{ _tag: "DataDamaged", message: "x is damaged" }], clones: [] },
+    "x is damaged"
+  ],
   [
     "replicas.clonedMachine",
     { unreadable: [], clones: [{ node: "a", original: "m1", clone: "m2" }] },
@@ -104,6 +108,7 @@ export const agentCases = [
   ["decommission.awaitsStart", { ...operation, newcomer: "n4" }, "n4 must be started"],
   ["decommission.returned", { node: "n2", places: ["group a"] }, "is back in group a"],
   ["decommission.stillVoter", ["n2"], "n2 is decommissioned and down, but still a listed voter"],
+  ["group.drainStuck", { node: "n1", failing: new Map([["a", "no route"]]) }, "cannot hand over group a: no route"],
   ["reads.stale", { ...reads, behind: [{ group: "a" }] }, "replica of a is not confirmed"],
   ["reads.unknownGroup", { ...reads, missing: ["a"] }, "reads.groups names a"],
   ["reads.untracked", { ...reads, surplus: ["c"] }, "2 groups at most, so not of c"],

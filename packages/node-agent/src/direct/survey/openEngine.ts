@@ -9,6 +9,7 @@ import { CliFailure, exitCode } from "../../cli/exit.ts"
 import { Timeout } from "../../cli/options.ts"
 import { note } from "../../cli/print/output.ts"
 import { printable } from "../../cli/print/table.ts"
+import { whyNoHandover } from "../../engines/core/mayLead.ts"
 import { usualInspectTimeout } from "../../engines/EngineSession.ts"
 import { type HandOver, HandOverFailed } from "../../engines/HandOver.ts"
 import type { Feature } from "../../Feature.ts"
@@ -63,7 +64,7 @@ export const openEngine = Effect.fnUntraced(function* (features: ReadonlyArray<F
         judgement.reading.members.flatMap(({ address, silence }) => (silence ? [] : (address ?? [])))
       ) ?? Effect.succeed(false),
     obstacle: session.restartObstacle ?? Effect.undefined,
-    handOver: handOver?.choosesSuccessor === true ? toItsEnd(handOver) : handOver
+    handOver: handOver && checked(handOver.choosesSuccessor === true ? toItsEnd(handOver) : handOver)
   }
 })
 
@@ -83,6 +84,17 @@ const withUnanswered = (reading: EngineReading, unanswered: ReadonlyArray<StrayA
       })),
     ...reading.unchecked
   ]
+})
+
+/** Applies the executor's check. Without agents, there are no turns, no fence and no history. */
+const checked = (handOver: HandOver): HandOver => ({
+  ...handOver,
+  run: (move) => {
+    const objection = whyNoHandover({ ...move, choosesSuccessor: handOver.choosesSuccessor })
+    return objection === undefined
+      ? handOver.run(move)
+      : Effect.fail(new HandOverFailed({ kind: "notNow", detail: objection.detail }))
+  }
 })
 
 const toItsEnd = (handOver: HandOver): HandOver => ({

@@ -7,6 +7,7 @@ import type { Layer } from "effect"
 import type { AgentFailed } from "../../AgentFailed.ts"
 import { defineFeature, type Runtime } from "../../Feature.ts"
 import type { Overrides } from "../drain/Overrides.ts"
+import type { Turns } from "../drain/Turns.ts"
 import type { Workloads } from "../drain/Workloads.ts"
 import type { Groups } from "../groups/Groups.ts"
 import { decommissionCommand, recommissionCommand, recoverQuorumCommand, replaceCommand } from "./commands.ts"
@@ -25,6 +26,6 @@ export const decommission = defineFeature({
   status: [decommissionStatus],
   tables: async () => (await import("./tables.ts")).decommissionTables,
   rules: async () => (await import("./core/rules.ts")).decommissionRules,
-  layer: async (config): Promise<Layer.Layer<never, AgentFailed, Groups | Overrides | Runtime | Workloads>> =>
+  layer: async (config): Promise<Layer.Layer<never, AgentFailed, Groups | Overrides | Runtime | Turns | Workloads>> =>
     (await import("./layer.ts")).decommissionLayer(config)
 })

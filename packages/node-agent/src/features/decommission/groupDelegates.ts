@@ -12,7 +12,7 @@ import { delegate } from "../../peers/delegate.ts"
 import { gather, livingAgents } from "../../peers/gather.ts"
 import { type OpenEngine, OpenEngines } from "../../runtime/engines/OpenEngines.ts"
 import { GroupIntent } from "../drain/intents/Operation.ts"
-import { Groups } from "../groups/Groups.ts"
+import { executor } from "../groups/executor.ts"
 import type { Fence } from "./makeFence.ts"
 import { type GroupOrder, stepInGroup } from "./parts/groupPart.ts"
 
@@ -80,7 +80,7 @@ export interface GroupDelegates {
 export const makeGroupDelegates = Effect.fnUntraced(function* (isEnabled: () => boolean, fence: Fence) {
   const membership = yield* Membership
   const local = yield* localGroups
-  const here = { fence, readEngines: (yield* EngineHealth).thorough, observer: (yield* Groups).observer }
+  const here = { fence, readEngines: (yield* EngineHealth).thorough, executor: yield* executor }
   const listAt = yield* delegate(listCall, (onlyChecks) =>
     isEnabled() || onlyChecks === true ? local.list : Effect.fail(notEnabled)
   )

@@ -9,8 +9,8 @@ export interface LeaderPlacer {
   readonly evacuates: boolean
   /** The newest decision about each group. */
   readonly latest: Effect.Effect<ReadonlyMap<string, PlacementDecision>>
-  /** The engine's words, if it refused the last transfer of this group for a wrong login or a missing right. */
-  denialOf(group: string): string | undefined
+  /** Why a drain cannot move the group, if trying again is unlikely to help. */
+  obstacleOf(group: string): string | undefined
   /** Expected ms of a write with each voter as leader. */
   scores(status: GroupStatus): Effect.Effect<Readonly<Record<string, number>> | undefined>
   /** Where it would move the group if this replica led, and after how many ms at the earliest. */

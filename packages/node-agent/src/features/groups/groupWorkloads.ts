@@ -49,14 +49,8 @@ export const groupWorkloads = Effect.gen(function* () {
       const others = replicas.filter((replica) => replica !== leader && replica.role !== "nonVoter")
       if (others.length > 0 && others.every((other) => nodesOf(other).some((id) => drained.includes(id))))
         return [{ kind, name: group, stays: "every other voter is drained too: undrain one" }]
-      const denial = ownPlacer?.denialOf(group)
-      return [
-        {
-          kind,
-          name: group,
-          ...(denial !== undefined && { waitsFor: `the last transfer failed: ${denial}` })
-        }
-      ]
+      const waitsFor = ownPlacer?.obstacleOf(group)
+      return [{ kind, name: group, ...(waitsFor !== undefined && { waitsFor }) }]
     })
     const isAlive = all.some(({ id, state }) => id === node && state === "alive")
     return [...led, ...unreadGroups(view, node, isAlive)]

@@ -30,10 +30,8 @@ import { othersAnswers } from "./reports/peerAnswers.ts"
 import { historyReport, storeReport } from "./reports/storeReport.ts"
 import { GroupsReport } from "./responses.ts"
 import { explainPrimaries, isShard, primaryReport, promote, stepDown } from "./transfer/failOver.ts"
-import { noteHandOver } from "./transfer/noteTransfer.ts"
-import { refuseUnfit } from "./transfer/refuseUnfit.ts"
+import { callersCause, whoDrains } from "./transfer/requests.ts"
 import { transferGroup } from "./transfer/transferGroup.ts"
-import { whoDrains } from "./transfer/whoDrains.ts"
 
 /** Other agents are asked for their groups at most this often, however many ask here. */
 const mergedMaxAge = Duration.seconds(1)
@@ -73,7 +71,6 @@ export const serveGroups = Effect.gen(function* () {
   yield* serve(GroupTransferApi, {
     transferGroup: Effect.fnUntraced(function* ({ params: { group }, payload }) {
       const wanted = { group, ...payload }
-      if (payload.isChecked !== true) yield* refuseUnfit(wanted)
       return (yield* isShard(group)) ? yield* promote(wanted) : yield* transferGroup(wanted)
     })
   })
@@ -96,7 +93,7 @@ const transferWithCause = Effect.fnUntraced(function* (to: string) {
     members.some(({ id, isDraining }) => id === to && isDraining)
   const hasElection = (yield* AgentElection).election !== undefined
   if (hasElection && isTargetDraining(yield* whoDrains(isTargetDraining))) return yield* targetIsDraining(to)
-  const { end } = yield* noteHandOver({ to })
+  const end = yield* (yield* Groups).observer.noteHandOver({ to, cause: yield* callersCause })
   return yield* transferLeader(to).pipe(
     Effect.tap(({ term }) => end({ fromTerm: term })),
     Effect.tapError(() => end(undefined))

@@ -17,6 +17,7 @@ export const locality = defineFeature({
   commands: [decisionsCommand, rttCommand, localityCommand],
   subcommands: { why: [whyGroupCommand] },
   status: [localityStatus],
+  rules: async () => [(await import("./core/obstacles.ts")).drainStuck],
   events: async () => [(await import("./events.ts")).localityEvents],
   tables: async () => (await import("./tables.ts")).localityTables,
   parts: ["localityOptions", "rttProbe"],

@@ -2,11 +2,9 @@
 import { monotonicMillis } from "@coterie/membership"
 import { Effect, Metric, Semaphore } from "effect"
 
-import { whyNoHandover } from "../../engines/core/mayLead.ts"
 import { EngineHealth } from "../../engines/EngineHealth.ts"
 import { type EnginePrimaries, NotPromoted, type PrimaryGroup } from "../../engines/EnginePrimaries.ts"
-import { Turns } from "../drain/Turns.ts"
-import { Groups } from "../groups/Groups.ts"
+import { endingOfFailover, executor } from "../groups/executor.ts"
 import type { LeaderCause } from "../groups/history/LeaderChange.ts"
 
 const failoversTotal = Metric.counter("slots_failovers_total", {
@@ -18,9 +16,9 @@ export type Failovers = Effect.Success<ReturnType<typeof makeFailovers>>
 
 /** The scope closes only when no failover is running. */
 export const makeFailovers = Effect.fnUntraced(function* ({ choosesSuccessor = false }: EnginePrimaries) {
-  const { observer } = yield* Groups
+  const health = yield* EngineHealth
+  const { handOver } = yield* executor
   const turn = yield* Semaphore.make(1)
-  const failOver = yield* makeCheckedFailover(choosesSuccessor)
   let askedAtMillis = -Infinity
   // Nothing else waits for a request that another agent has forwarded, and an exit would cut its failover short.
   yield* Effect.addFinalizer(() => turn.take(1))
@@ -37,17 +35,29 @@ export const makeFailovers = Effect.fnUntraced(function* ({ choosesSuccessor = f
     cause: LeaderCause,
     acceptsUnchecked: boolean
   ) {
-    const target = choosesSuccessor ? group.term !== undefined && { fromTerm: group.term } : { to }
-    const asked = { group: group.name, ...target, cause }
-    const end = yield* observer.noteHandOver(asked)
-    const done = yield* Effect.tapError(failOver(group, to, acceptsUnchecked), ({ kind }) =>
-      Effect.andThen(
-        kind === "unknown" ? Effect.void : end(undefined),
+    const fromTerm = choosesSuccessor ? group.term : undefined
+    const asked = { group: group.name, ...(choosesSuccessor ? { fromTerm } : { to }), cause }
+    const done = yield* handOver({
+      group: group.name,
+      to,
+      choosesSuccessor,
+      successors: choosesSuccessor ? group.replicas.map(({ name }) => name) : [to],
+      acceptsUnchecked,
+      read: readGroup(health, group),
+      cause,
+      what: `${group.name} is failing over to ${to}`,
+      fromTerm,
+      send: Effect.suspend(() => group.failOver(to, { acceptsUnchecked })),
+      endingOf: endingOfFailover(({ term }) => term)
+    }).pipe(
+      Effect.catchTag("HandoverRefused", ({ detail, reason }) =>
+        Effect.fail(new NotPromoted({ kind: reason === "inTurn" ? "blocked" : "notNow", detail }))
+      ),
+      Effect.tapError(({ kind }) =>
         kind === "blocked" ? Effect.void : count(kind === "notNow" ? "denied" : kind, asked)
       )
     )
     yield* count("moved", asked)
-    yield* end({ term: done.term })
     return done
   }, Effect.uninterruptible)
 
@@ -64,25 +74,10 @@ export const makeFailovers = Effect.fnUntraced(function* ({ choosesSuccessor = f
  * Placement plans with a light reading, which lacks facts such as the servers' users. So each failover is checked
  * against the reading of `check`.
  */
-const makeCheckedFailover = Effect.fnUntraced(function* (choosesSuccessor: boolean) {
-  const health = yield* EngineHealth
-  const turns = yield* Turns
-  const check = Effect.fnUntraced(function* ({ primary }: PrimaryGroup, to: string, acceptsUnchecked: boolean) {
-    const [handover] = (yield* health.thorough).flatMap(({ reading }) =>
-      reading.groups
-        .filter(({ leader, rule }) => rule === "promotion" && leader === primary?.name)
-        .map((group) => ({ reading, group, to, choosesSuccessor, acceptsUnchecked }))
-    )
-    const detail = handover === undefined ? `${primary?.name} could not be read as a primary` : whyNoHandover(handover)
-    if (detail !== undefined) return yield* new NotPromoted({ kind: "notNow", detail })
-  })
-  return (group: PrimaryGroup, to: string, acceptsUnchecked: boolean) => {
-    const nodes = choosesSuccessor ? group.replicas.map(({ name }) => name) : [to]
-    const step = Effect.andThen(check(group, to, acceptsUnchecked), () => group.failOver(to, { acceptsUnchecked }))
-    return Effect.catchTag(
-      turns.guard({ nodes, what: `${group.name} is failing over to ${to}` }, step),
-      "InTurn",
-      ({ detail }) => Effect.fail(new NotPromoted({ kind: "blocked", detail }))
-    )
+const readGroup = Effect.fnUntraced(function* (health: EngineHealth["Service"], { primary }: PrimaryGroup) {
+  for (const { reading } of yield* health.thorough) {
+    const group = reading.groups.find(({ leader, rule }) => rule === "promotion" && leader === primary?.name)
+    if (group !== undefined) return { reading, group }
   }
+  return yield* new NotPromoted({ kind: "notNow", detail: `${primary?.name} could not be read as a primary` })
 })

@@ -26,6 +26,7 @@ import { switchedOff } from "../decommission/config.ts"
 import { Overrides } from "../drain/Overrides.ts"
 import { type RunningMove, Turns } from "../drain/Turns.ts"
 import { Workloads } from "../drain/Workloads.ts"
+import { executor } from "../groups/executor.ts"
 import { Groups } from "../groups/Groups.ts"
 import { makeIsReplaced } from "./api/endpoints.ts"
 import { createRequest, serveGroupList, serveRoutes } from "./api/handlers.ts"
@@ -133,7 +134,7 @@ const startNode = Effect.fnUntraced(function* (config: ReplicasConfig, settings:
   const local = { host, store, ended, marks, cas, engine, observer: (yield* Groups).observer, settings }
   const calls = yield* serveNode(local)
   const reports = makeLastReports(calls)
-  const node = { ...local, inspector: yield* makeInspector(local, calls, reports) }
+  const node = { ...local, inspector: yield* makeInspector(local, calls, reports), executor: yield* executor }
   const { closePort, withPortClosed } = (yield* servePorts(node, calls, reports, yield* makeIsReplaced)) ?? {}
   const nodes = { ...calls, closePort, step: yield* serveSteps(node, closePort) }
   const watchers = [yield* watchDamage(node, calls), yield* watchStalls(node, calls)]

@@ -1,14 +1,16 @@
 /** Hands a group over through this agent's session with the engine. */
+import { driverIdOf } from "@coterie/election/rules"
 import { Membership } from "@coterie/membership"
 import { Effect } from "effect"
 
 import { titleOf } from "../../engines/core/leadership.ts"
-import { whyNoHandover } from "../../engines/core/mayLead.ts"
 import { waiveIgnored } from "../../engines/core/waivers.ts"
 import { EngineHealth } from "../../engines/EngineHealth.ts"
 import { HandOverFailed } from "../../engines/HandOver.ts"
 import { noteFailedHandOver } from "../../engines/noteFailedHandOver.ts"
 import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
+import { endingOfFailover, executor } from "../groups/executor.ts"
+import { callersCause } from "../groups/transfer/requests.ts"
 import { qualified } from "./core/nodesOf.ts"
 import type { HandOverReport, HandOverRequest } from "./responses.ts"
 
@@ -18,7 +20,10 @@ const schema = "hand-over/v1"
 export const handOverHere = (request: typeof HandOverRequest.Type) =>
   Effect.match(attempt(request), {
     onSuccess: (outcome): typeof HandOverReport.Type => ({ schema, ...outcome }),
-    onFailure: ({ detail, kind }): typeof HandOverReport.Type => ({ schema, failure: { kind, detail } })
+    onFailure: (error): typeof HandOverReport.Type => ({
+      schema,
+      failure: { kind: error._tag === "HandoverRefused" ? "notNow" : error.kind, detail: error.detail }
+    })
   })
 
 const attempt = Effect.fnUntraced(function* ({
@@ -29,7 +34,7 @@ const attempt = Effect.fnUntraced(function* ({
   to
 }: typeof HandOverRequest.Type) {
   const engines = yield* (yield* EngineHealth).thorough
-  for (const { name, session } of (yield* OpenEngines).all) {
+  for (const { name, prefix, session } of (yield* OpenEngines).all) {
     const { handOver } = session()
     const reading = engines.find((engine) => engine.name === name)?.reading
     const group = reading?.groups.find((one) => titleOf(qualified(engines, name, one)) === title)
@@ -45,16 +50,28 @@ const attempt = Effect.fnUntraced(function* ({
     }
     if (dryRun) return { unchecked: yield* handOver.check?.(move) ?? Effect.succeed([]) }
     if (group.leader === to) return { leader: to }
-    const detail = whyNoHandover({ ...move, choosesSuccessor: handOver.choosesSuccessor })
-    if (detail !== undefined) return yield* new HandOverFailed({ kind: "notNow", detail })
-    // Writes may be paused, so the handover must end even if its caller is gone.
     const membership = yield* Membership
-    const run = Effect.tapError(handOver.run(move), (failure) =>
-      failure.kind === "unknown" && handOver.choosesSuccessor === true
-        ? noteFailedHandOver(membership, group, failure.detail)
-        : Effect.void
+    const run = Effect.tapError(
+      Effect.suspend(() => handOver.run(move)),
+      (failure) =>
+        failure.kind === "unknown" && handOver.choosesSuccessor === true
+          ? noteFailedHandOver(membership, group, failure.detail)
+          : Effect.void
     )
-    return { leader: yield* Effect.uninterruptible(run), warnings }
+    const leader = yield* (yield* executor).handOver({
+      group: group.rule === "promotion" ? group.name : prefix + driverIdOf(group),
+      to,
+      choosesSuccessor: handOver.choosesSuccessor,
+      acceptsUnchecked: acceptUnchecked,
+      ignored: ignore,
+      read: Effect.succeed({ reading, group }),
+      cause: yield* callersCause,
+      fromTerm: group.term,
+      // Writes may be paused, so the handover must end even if its caller is gone.
+      send: Effect.uninterruptible(run),
+      endingOf: endingOfFailover(() => undefined)
+    })
+    return { leader, warnings }
   }
   return yield* new HandOverFailed({ kind: "notNow", detail: `this agent cannot hand ${title} over now` })
 })

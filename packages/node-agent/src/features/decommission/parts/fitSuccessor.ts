@@ -1,11 +1,12 @@
 /** Makes a leader that leaves hand over to a member that may lead. */
-import type { MembersReading, RemovalStep } from "@coterie/election"
-import { driverIdOf, settled, whyMayNotLead } from "@coterie/election/rules"
+import type { MemberRemoval, MembersReading, RemovalStep } from "@coterie/election"
+import { settled } from "@coterie/election/rules"
 import { Effect } from "effect"
 
-import { isCalled } from "../../../engines/core/answerStop.ts"
-import type { EngineHealth } from "../../../engines/EngineHealth.ts"
-import type { GroupIntent } from "../../drain/intents/Operation.ts"
+import { type GroupInReading, memberCalled, whyNoHandover } from "../../../engines/core/mayLead.ts"
+
+/** Undefined for a custom engine that reports no reading of the group. */
+type ReadGroup = Effect.Effect<GroupInReading | undefined>
 
 /**
  * Why no other voter could take over from the member that leaves, for a dry run. Other steps may come before that
@@ -13,16 +14,16 @@ import type { GroupIntent } from "../../drain/intents/Operation.ts"
  */
 export const successorBlockers = Effect.fnUntraced(function* (
   reading: MembersReading,
-  intent: GroupIntent,
-  readEngines: EngineHealth["Service"]["thorough"]
+  removal: MemberRemoval,
+  read: ReadGroup
 ) {
-  const { old, replacement } = intent
+  const { old, replacement } = removal
   const awaitsReplacement =
     replacement !== undefined &&
     !reading.members.some(({ id, isVoter, name }) => isVoter && name === replacement.name && id !== old.id)
-  if (reading.leader !== old.id || awaitsReplacement) return []
-  const candidates = (yield* candidatesIn(reading, intent, readEngines)) ?? []
-  return candidates.some(mayLead) ? [] : candidates.map(asBlocker)
+  const found = reading.leader !== old.id || awaitsReplacement ? undefined : yield* read
+  const candidates = found === undefined ? [] : candidatesIn(reading, removal, found)
+  return candidates.some(mayLead) ? [] : blockersOf(candidates)
 })
 
 /**
@@ -32,16 +33,17 @@ export const successorBlockers = Effect.fnUntraced(function* (
 export const withFitSuccessor = Effect.fnUntraced(function* (
   step: RemovalStep,
   reading: MembersReading,
-  intent: GroupIntent,
-  readEngines: EngineHealth["Service"]["thorough"]
+  removal: MemberRemoval,
+  read: ReadGroup
 ): Effect.fn.Return<RemovalStep> {
   if (step._tag !== "Change" || step.change._tag !== "TransferLeadership") return step
-  const candidates = yield* candidatesIn(reading, intent, readEngines)
-  if (candidates === undefined) return step
+  const found = yield* read
+  if (found === undefined) return step
+  const candidates = candidatesIn(reading, removal, found)
   const { member: chosen } = step.change
   const fit = candidates.find((one) => one.id === chosen && mayLead(one)) ?? candidates.find(mayLead)
   return fit === undefined
-    ? { _tag: "Blocked", blockers: candidates.map(asBlocker) }
+    ? { _tag: "Blocked", blockers: blockersOf(candidates) }
     : {
         _tag: "Change",
         change: { _tag: "TransferLeadership", member: fit.id },
@@ -58,28 +60,23 @@ interface Candidate {
 
 const mayLead = ({ problem }: Candidate): boolean => problem === undefined
 
-const asBlocker = ({ problem = "" }: Candidate) => ({ problem, remedy: "coterie status says what to do" })
+const blockersOf = (candidates: ReadonlyArray<Candidate>) =>
+  Array.from(new Set(candidates.flatMap(({ problem }) => problem ?? [])), (problem) => ({
+    problem,
+    remedy: "coterie status says what to do"
+  }))
 
-const candidatesIn = Effect.fnUntraced(function* (
+const candidatesIn = (
   { members }: MembersReading,
-  intent: GroupIntent,
-  readEngines: EngineHealth["Service"]["thorough"]
-): Effect.fn.Return<ReadonlyArray<Candidate> | undefined> {
-  const [found] = (yield* readEngines).flatMap(({ name, reading }) =>
-    reading.groups
-      .filter((group) => [driverIdOf(group), `${name}/${driverIdOf(group)}`].includes(intent.group))
-      .map((group) => ({ reading, group: settled(group) }))
-  )
-  // An engine of your own may report no reading of the group.
-  if (found === undefined) return undefined
-  const { group, reading } = found
-  return members
-    .filter(({ answers, id, isCaughtUp, isVoter }) => isVoter && answers && isCaughtUp && id !== intent.old.id)
+  { acceptsUnchecked, old, replacement }: MemberRemoval,
+  { group, reading }: GroupInReading
+): ReadonlyArray<Candidate> =>
+  members
+    .filter(({ answers, id, isCaughtUp, isVoter }) => isVoter && answers && isCaughtUp && id !== old.id)
     .map(({ id, name }) => {
-      const member = reading.members.find((one) => isCalled(one, name))?.name ?? name
-      // A reading that is made of the groups lags, and may not show the replacement's vote yet. Its data has just been copied.
-      const isNew =
-        name === intent.replacement?.name && !group.copies.some((copy) => copy.member === member && copy.canLead)
-      return { id, name, problem: isNew ? undefined : whyMayNotLead(reading, group, member) }
+      const to = memberCalled(reading, name)
+      // A reading that is made of the groups lags, and may not show the replacement's vote yet.
+      const isCaughtUp = name === replacement?.name
+      const objection = whyNoHandover({ reading, group: settled(group), to, isCaughtUp, acceptsUnchecked })
+      return { id, name, problem: objection?.detail }
     })
-})

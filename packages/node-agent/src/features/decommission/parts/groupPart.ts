@@ -6,11 +6,11 @@ import { checkRemoval, type MemberRemoval, type MembersView, nextRemovalStep } f
 import { Effect } from "effect"
 
 import { groupPhrase } from "../../../core/groupPhrase.ts"
+import { findGroup } from "../../../engines/core/mayLead.ts"
 import type { EngineHealth } from "../../../engines/EngineHealth.ts"
 import type { Consent, Mode, PartReport } from "../../../engines/MemberRemover.ts"
 import type { GroupIntent } from "../../drain/intents/Operation.ts"
-import type { GroupObserver } from "../../groups/observe/GroupObserver.ts"
-import { sendChange } from "../../groups/sendChange.ts"
+import type { Executor } from "../../groups/executor.ts"
 import type { Fence } from "../makeFence.ts"
 import { successorBlockers, withFitSuccessor } from "./fitSuccessor.ts"
 
@@ -26,7 +26,7 @@ export interface GroupOrder {
 export interface Delegate {
   readonly readEngines: EngineHealth["Service"]["thorough"]
   readonly fence: Fence
-  readonly observer: Pick<GroupObserver, "noteHandOver">
+  readonly executor: Executor
 }
 
 const cause = { kind: "decommission", reason: "the old leader is being taken out" }
@@ -35,15 +35,16 @@ const cause = { kind: "decommission", reason: "the old leader is being taken out
 export const stepInGroup = Effect.fnUntraced(function* (
   view: MembersView,
   { consent, intent, mode, token }: GroupOrder,
-  { fence, observer, readEngines }: Delegate
+  { executor, fence, readEngines }: Delegate
 ): Effect.fn.Return<PartReport, string> {
   const { reading } = view
   const isSameDomain = intent.domain === undefined || intent.domain === reading.domain
   if (!isSameDomain || !reading.members.some(({ peerAddress }) => intent.witnesses.includes(peerAddress)))
     return yield* Effect.fail(`${groupPhrase(intent.group)} has none of the members that the operation began with`)
   const removal: MemberRemoval = { ...intent, ...consent, isCancelled: mode === "undo" }
+  const read = yield* Effect.cached(Effect.map(readEngines, (engines) => findGroup(engines, intent.group)))
   const next = nextRemovalStep(removal, reading)
-  const step = mode === "check" ? next : yield* withFitSuccessor(next, reading, intent, readEngines)
+  const step = mode === "check" ? next : yield* withFitSuccessor(next, reading, removal, read)
   const old = reading.members.find(({ id }) => id === intent.old.id)
   const check = checkRemoval(removal, reading)
   const report: PartReport = {
@@ -55,14 +56,21 @@ export const stepInGroup = Effect.fnUntraced(function* (
   if (mode === "check")
     return {
       ...report,
-      blockers: [...report.blockers, ...(yield* successorBlockers(reading, intent, readEngines))]
+      blockers: [...report.blockers, ...(yield* successorBlockers(reading, removal, read))]
     }
   switch (step._tag) {
     case "Change": {
-      const order = { group: intent.group, change: step.change, fence: fence(token), cause }
+      const order = {
+        group: intent.group,
+        change: step.change,
+        fence: fence(token),
+        cause,
+        read,
+        acceptsUnchecked: consent.acceptsUnchecked
+      }
       // A refusal is no failure, or the deposed leader would try the next agent.
-      return yield* Effect.match(sendChange(view, order, observer), {
-        onSuccess: (sent) => ({ ...report, sent: { summary: step.summary, ...sent } }),
+      return yield* Effect.match(executor.changeMembers(view, order), {
+        onSuccess: ({ _tag: outcome, ...said }) => ({ ...report, sent: { summary: step.summary, outcome, ...said } }),
         onFailure: (blocker) => ({ ...report, blockers: [blocker] })
       })
     }

@@ -8,9 +8,8 @@ import { note, printReport } from "../../../cli/print/output.ts"
 import { printable } from "../../../cli/print/table.ts"
 import type { EngineFlags } from "../../../direct/contact/flags.ts"
 import { openEngine } from "../../../direct/survey/openEngine.ts"
-import { isCalled } from "../../../engines/core/answerStop.ts"
 import { preferredTo } from "../../../engines/core/leadership.ts"
-import { whyNoHandover } from "../../../engines/core/mayLead.ts"
+import { memberCalled, whyNoHandover } from "../../../engines/core/mayLead.ts"
 import type { Feature } from "../../../Feature.ts"
 import { describeLeader } from "../../../runtime/election/describeLeadership.ts"
 import { LeaderReport } from "../../../runtime/election/responses.ts"
@@ -60,7 +59,8 @@ export const transferAtEngine = Effect.fnUntraced(
     if (group.leader === to) return yield* refused(`${to} already leads ${groupName(group)}`)
     const { acceptsUnchecked } = wanted
     const { choosesSuccessor } = handOver
-    const reason = whyNoHandover({ reading, group, to, choosesSuccessor, acceptsUnchecked }) ?? (yield* obstacle)
+    const reason =
+      whyNoHandover({ reading, group, to, choosesSuccessor, acceptsUnchecked })?.detail ?? (yield* obstacle)
     if (reason !== undefined) return yield* refused(reason)
     const better = preferredTo(group, to)
     if (better.length > 0)
@@ -91,9 +91,6 @@ export const transferAtEngine = Effect.fnUntraced(
   // The outcome says what the drivers would log.
   Effect.provideService(References.MinimumLogLevel, "None")
 )
-
-const memberCalled = ({ members }: EngineReading, given: string): string =>
-  members.find((member) => isCalled(member, given))?.name ?? given
 
 /** An engine's only group needs no name. */
 const findGroup = (reading: EngineReading, given: string | undefined) => {

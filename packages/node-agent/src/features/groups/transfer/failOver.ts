@@ -7,11 +7,13 @@ import { forwardTo } from "../../../api/forward.ts"
 import { jsonAnswer } from "../../../api/jsonAnswer.ts"
 import { leaderUnavailable, MutationRefused, NotThere } from "../../../api/problems.ts"
 import { noServer, serverLabel } from "../../../core/labels.ts"
+import { memberCalled } from "../../../engines/core/mayLead.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
+import { checkReading } from "../executor.ts"
 import { Groups } from "../Groups.ts"
 import type { Primaries } from "../Primaries.ts"
 import type { GroupTransferReport, PrimariesReport, StepDownReport } from "../responses.ts"
-import { callersCause } from "./noteTransfer.ts"
+import { asProblem, callersCause, readingFor, type TransferRequest } from "./requests.ts"
 
 /** A handover under Sentinel can take over 30 s, and only its response says what to repair. */
 const handoverTimeout = Duration.seconds(55)
@@ -55,22 +57,39 @@ const atLeader = Effect.fnUntraced(function* <E>(
 })
 
 /** Fails a shard over to one of its replicas. */
-export const promote = Effect.fnUntraced(function* (wanted: {
-  readonly group: string
-  readonly to: string
-  readonly stay?: boolean
-}) {
+export const promote = Effect.fnUntraced(function* (wanted: TransferRequest) {
   if (wanted.stay === true)
     return yield* new MutationRefused({
       detail:
         "a primary cannot be pinned; move it with coterie leader GROUP --transfer NODE, and run coterie pause to keep the agents from moving it"
     })
+  yield* refuseUnchecked(wanted)
   const head = { schema: "group-transfer/v1", node: (yield* Membership).self } as const
   const cause = yield* callersCause
   return yield* atLeader(
     (primaries) =>
       Effect.map(primaries.promote(wanted, cause), (ended): GroupTransferReport => ({ ...head, ...ended })),
     202
+  )
+})
+
+/** An unfit replica is left to the agents' leader, which waits for the servers to settle. */
+const refuseUnchecked = Effect.fnUntraced(function* (wanted: TransferRequest) {
+  const { acceptUnchecked, to } = wanted
+  if (acceptUnchecked === true) return
+  // A shard has many names, but a server is in only one shard.
+  const read = Effect.map(yield* readingFor(wanted), (engines) =>
+    engines
+      .flatMap(({ reading }) => {
+        const server = memberCalled(reading, to)
+        return reading.groups
+          .filter(({ copies, rule }) => rule === "promotion" && copies.some(({ member }) => member === server))
+          .map((group) => ({ reading, group }))
+      })
+      .at(0)
+  )
+  yield* Effect.catch(checkReading({ group: wanted.group, to, read }), (refused) =>
+    refused.reason === "unchecked" ? Effect.fail(asProblem(refused)) : Effect.void
   )
 })
 

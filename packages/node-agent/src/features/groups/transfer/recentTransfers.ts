@@ -17,13 +17,15 @@ export type Ending = { readonly term?: number | undefined; readonly fromTerm?: n
 export type EndTransfer = (ending: Ending) => Effect.Effect<void>
 
 /** How a transfer of a group ended that was asked for in `fromTerm`. */
-export const endingOf = (exit: Exit.Exit<TransferOutcome, unknown>, fromTerm: number | undefined): Ending => {
-  // The engine goes on when its caller stops waiting.
-  if (Exit.isFailure(exit)) return Cause.hasInterruptsOnly(exit.cause) ? { fromTerm } : undefined
-  const outcome = exit.value
-  if (outcome._tag === "Unchanged") return undefined
-  return outcome._tag === "Unknown" || outcome.term === undefined ? { fromTerm } : { term: outcome.term }
-}
+export const endingOf =
+  (fromTerm: number | undefined) =>
+  (exit: Exit.Exit<TransferOutcome, unknown>): Ending => {
+    // The engine goes on when its caller stops waiting.
+    if (Exit.isFailure(exit)) return Cause.hasInterruptsOnly(exit.cause) ? { fromTerm } : undefined
+    const outcome = exit.value
+    if (outcome._tag === "Unchanged") return undefined
+    return outcome._tag === "Unknown" || outcome.term === undefined ? { fromTerm } : { term: outcome.term }
+  }
 
 export const makeRecentTransfers = () => {
   let kept: ReadonlyArray<{ readonly handOver: HandOver; readonly atMillis: number }> = []

@@ -12,6 +12,7 @@ import { forwardTo, mayAskAgain } from "../../../api/forward.ts"
 import { jsonAnswer } from "../../../api/jsonAnswer.ts"
 import { EngineUnavailable, MutationRefused, NotThere, TargetUnfit, TransferConflict } from "../../../api/problems.ts"
 import { groupPhrase } from "../../../core/groupPhrase.ts"
+import { findGroup } from "../../../engines/core/mayLead.ts"
 import type { GroupView } from "../../../engines/groups/core/groupView.ts"
 import { engineTimeout, silence } from "../../../engines/groups/readGroups.ts"
 import { EventLog } from "../../../runtime/events/EventLog.ts"
@@ -27,25 +28,20 @@ import {
   routeTransfer,
   type TransferResult
 } from "../core/transferRules.ts"
+import { executor, type Proposal } from "../executor.ts"
 import { Groups } from "../Groups.ts"
 import type { GroupTransferReport } from "../responses.ts"
-import { noteHandOver } from "./noteTransfer.ts"
 import { endingOf } from "./recentTransfers.ts"
-import { whoDrains } from "./whoDrains.ts"
+import { asProblem, callersCause, readingFor, type TransferRequest, whoDrains } from "./requests.ts"
 
-/** A requested transfer. `to` is a replica, or the node whose agent is beside it. */
-interface TransferRequest {
-  readonly group: string
+/** A request as the executor takes it. */
+interface Wanted extends Proposal {
   readonly to: string
-  /** Whether to pin the leader to the target. */
-  readonly stay?: boolean
+  readonly stay: boolean
 }
 
-/**
- * A request whose `to` is a replica. `from` is the replica beside this agent, and `fromTerm` is the term that it
- * reports.
- */
-interface Move extends TransferRequest {
+/** `to` is a replica. `from` is the replica beside this agent, and `fromTerm` is the term that it reports. */
+interface Move extends Wanted {
   readonly from: string | undefined
   readonly fromTerm: number | undefined
 }
@@ -54,15 +50,19 @@ interface Move extends TransferRequest {
 const untilLeaderIsKnown = Schedule.upTo(Schedule.spaced("500 millis"), { duration: "5 seconds" })
 
 /** Responds with the resulting leader. */
-export const transferGroup = (wanted: TransferRequest) =>
-  Effect.andThen(
-    Effect.repeat(isTargetUnheard(wanted.to), { schedule: untilLeaderIsKnown, while: (unheard) => unheard }),
-    transferOnce(wanted).pipe(
-      Effect.retry({ schedule: untilLeaderIsKnown, while: ({ _tag }) => _tag === "NoLeaderYet" }),
-      Effect.catchTag("NoLeaderYet", ({ problem }) => Effect.fail(problem)),
-      Effect.repeat({ schedule: untilLeaderIsKnown, while: shouldRetry })
-    )
+export const transferGroup = Effect.fnUntraced(function* (request: TransferRequest) {
+  const { acceptUnchecked: acceptsUnchecked, group, stay = false, to } = request
+  yield* Effect.repeat(isTargetUnheard(to), { schedule: untilLeaderIsKnown, while: (unheard) => unheard })
+  const read = Effect.map(yield* readingFor(request), (engines) => findGroup(engines, group))
+  return yield* transferOnce({ group, to, stay, acceptsUnchecked, read }).pipe(
+    Effect.retry({ schedule: untilLeaderIsKnown, while: ({ _tag }) => _tag === "NoLeaderYet" }),
+    Effect.catchTags({
+      NoLeaderYet: ({ problem }) => Effect.fail(problem),
+      HandoverRefused: (refused) => Effect.fail(asProblem(refused))
+    }),
+    Effect.repeat({ schedule: untilLeaderIsKnown, while: shouldRetry })
   )
+})
 
 /**
  * Only the agent that the operator called retries. Another agent may not forward the request again, however long it
@@ -79,13 +79,16 @@ const isTargetUnheard = Effect.fnUntraced(function* (name: string) {
 })
 
 /** One attempt, along the route that `routeTransfer` chooses. */
-const transferOnce = Effect.fnUntraced(function* (wanted: TransferRequest) {
+const transferOnce = Effect.fnUntraced(function* (wanted: Wanted) {
   const { group } = wanted
   const { engine, observer } = yield* Groups
   const cluster = yield* observer.situation
   const view = cluster.groups.find((known) => known.group === group)
   const to = view === undefined ? wanted.to : yield* targetIn(view, wanted.to)
-  const forward = view === undefined ? Effect.fail(noSuchGroup(cluster.groups)) : forwardToLeader(view, view.leader)
+  const forward =
+    view === undefined
+      ? Effect.fail(noSuchGroup(cluster.groups))
+      : forwardToLeader({ ...wanted, to }, view, view.leader)
   const { from, isLedElsewhere, skipsEngine } = routeTransfer(cluster, group, (yield* Membership).self)
   if (engine === undefined || skipsEngine) return yield* forward
   // Read first: a transfer that gets no answer cannot safely be repeated elsewhere.
@@ -111,17 +114,18 @@ const askEngine = Effect.fnUntraced(function* (
   move: Move,
   view: GroupView | undefined
 ) {
-  const { group, stay = false, to } = move
+  const { group, stay, to } = move
   if (stay) yield* requirePins
   const outcome = yield* Effect.result(transferHere(engine, move))
   if (Result.isSuccess(outcome)) {
     const unpinned = outcome.success.outcome === "moved" ? yield* pinLeader(group, stay ? to : undefined) : undefined
     return jsonAnswer({ ...outcome.success, ...(unpinned !== undefined && { unpinned }) }, 202)
   }
-  const { reason } = outcome.failure
-  return reason._tag === "NotLeader" && view !== undefined
-    ? yield* forwardToLeader(view, reason.leader)
-    : yield* refusal(outcome.failure)
+  const { failure } = outcome
+  if (failure._tag === "HandoverRefused") return yield* failure
+  return failure.reason._tag === "NotLeader" && view !== undefined
+    ? yield* forwardToLeader(move, view, failure.reason.leader)
+    : yield* refusal(failure)
 })
 
 /** Fails with `MutationRefused` if the agents cannot store a pin. */
@@ -172,8 +176,8 @@ const targetIn = Effect.fnUntraced(function* (view: GroupView, to: string) {
   return yield* new TargetUnfit({ detail, reason })
 })
 
-/** Forwards the request to the agent beside the leader. */
-const forwardToLeader = Effect.fnUntraced(function* (view: GroupView, leader: string | undefined) {
+/** Forwards the request to the agent beside the leader, which relies on this agent's check of the reading. */
+const forwardToLeader = Effect.fnUntraced(function* (wanted: Wanted, view: GroupView, leader: string | undefined) {
   const { group } = view
   if (leader === undefined)
     return yield* new EngineUnavailable({
@@ -185,21 +189,23 @@ const forwardToLeader = Effect.fnUntraced(function* (view: GroupView, leader: st
       detail: `${leader} leads ${groupPhrase(group)} but has no live agent to transfer leadership: start its agent`,
       reason: "notLeader"
     })
+  yield* (yield* executor).check(wanted)
   return yield* forwardTo(agent)
 })
 
 const transferHere = Effect.fnUntraced(function* (
   engine: ConsensusGroups["Service"],
-  { from, fromTerm, group, stay = false, to }: Move
+  { from, fromTerm, stay, ...proposal }: Move
 ) {
+  const { group, to } = proposal
   const { history, placer } = yield* Groups
   const next = stay ? undefined : yield* (yield* placer)?.nextMove(group, to) ?? Effect.undefined
-  const { cause, end } = yield* noteHandOver({ group, to })
-  const outcome = yield* engine.transferLeadership(group, to).pipe(
-    Effect.onExit((exit) => end(endingOf(exit, fromTerm))),
+  const cause = yield* callersCause
+  const send = Effect.suspend(() => engine.transferLeadership(group, to))
+  const outcome = yield* (yield* executor).handOver({ ...proposal, cause, send, endingOf: endingOf(fromTerm) }).pipe(
     // A replica that already leads can still be pinned.
     Effect.catchIf(
-      ({ reason }) => stay && reason._tag === "AlreadyLeader",
+      (error) => stay && error._tag === "ConsensusError" && error.reason._tag === "AlreadyLeader",
       () => Effect.succeed<TransferOutcome>({ _tag: "Moved", leader: to, term: undefined })
     )
   )

@@ -1,13 +1,13 @@
 /**
- * The input `dataReading` of `LeaderLocality`. The agent's readings also cover the members that only other agents can
- * reach.
+ * The thorough reading against which placement's transfers are checked. The agent's readings also cover the members
+ * that only other agents can reach.
  */
-import { driverIdOf } from "@coterie/election/rules"
 import { Membership } from "@coterie/membership"
 import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
 import { Duration, Effect, Exit } from "effect"
 
 import type { NamedReading } from "../../../engines/core/chooseReadings.ts"
+import { findGroup } from "../../../engines/core/mayLead.ts"
 import { EngineHealth } from "../../../engines/EngineHealth.ts"
 import { Health } from "../../../Health.ts"
 
@@ -32,9 +32,10 @@ export const makeDataReading = Effect.fnUntraced(function* (stopDeadline: Durati
   const forDrain = yield* makeSteadyCache(inTime, (exit) => drainKeepsMillis(Exit.isSuccess(exit) ? exit.value : []))
   const forPlacement = yield* makeSteadyCache(thorough, placementKeepsMillis)
   const readings = Effect.flatMap(drainState, ({ _tag }) => (_tag === "Serving" ? forPlacement : forDrain).get)
-  return (group: string) =>
-    Effect.map(readings, (engines) => engines.find((engine) => hasGroup(engine, group))?.reading)
+  let last: ReadonlyArray<NamedReading> = []
+  return {
+    recent: (group: string) => Effect.map(readings, (engines) => findGroup((last = engines), group)),
+    /** What `recent` has returned last. It never waits, because the duration of a transfer counts as its cost. */
+    last: (group: string) => Effect.sync(() => findGroup(last, group))
+  }
 })
-
-const hasGroup = ({ name, reading }: NamedReading, id: string): boolean =>
-  reading.groups.some((group) => [driverIdOf(group), `${name}/${driverIdOf(group)}`].includes(id))

@@ -1,10 +1,13 @@
 /** Moves leaders away while this node is draining, and moves none for speed while operators pause. */
 import type { LeaderLocality, LocalityStance } from "@coterie/locality"
+import { Membership } from "@coterie/membership"
 import { Duration, Effect, Stream } from "effect"
 
 import { type RuntimeConfig, stopTime } from "../../../config/runtimeConfig.ts"
 import { Health } from "../../../Health.ts"
+import { Status } from "../../../runtime/status/Status.ts"
 import { Overrides } from "../../drain/Overrides.ts"
+import { afterDecision, drainStuck, obstacleIn, type Setbacks } from "../core/obstacles.ts"
 
 type Locality = LeaderLocality["Service"]
 
@@ -34,6 +37,33 @@ export const followDrainsAndPauses = Effect.fnUntraced(function* (locality: Loca
   yield* Effect.forkScoped(
     Stream.runForEach((yield* Overrides).changes, ({ paused }) => want({ paused: paused !== null }))
   )
+})
+
+/** Shows in `status` that a drain's handovers keep failing. Returns a function that names a group's obstacle. */
+export const followObstacles = Effect.fnUntraced(function* (locality: Locality) {
+  const setbacks = new Map<string, Setbacks>()
+  yield* Stream.runForEach(locality.decisions, ({ action, group }) =>
+    Effect.sync(() => {
+      const next = afterDecision(setbacks.get(group), action)
+      if (next === undefined) setbacks.delete(group)
+      else setbacks.set(group, next)
+    })
+  ).pipe(Effect.forkScoped({ startImmediately: true }))
+  const { drainState } = yield* Health
+  const { self: node } = yield* Membership
+  const read = Effect.gen(function* () {
+    if ((yield* drainState)._tag === "Serving") return { findings: [] }
+    const existing = yield* locality.latest
+    const failing = new Map<string, string>()
+    for (const [group, { lastFailure }] of setbacks)
+      if (lastFailure !== undefined && existing.has(group)) failing.set(group, lastFailure)
+    return { findings: drainStuck.find({ node, failing }) }
+  })
+  yield* (yield* Status).reportFindings("locality", { read })
+  return (group: string) => {
+    const known = setbacks.get(group)
+    return known && obstacleIn(known)
+  }
 })
 
 /** Whether a drain moves leaders away; `nearestPeer` does not know of drains. */

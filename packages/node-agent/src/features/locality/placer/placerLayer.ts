@@ -31,12 +31,9 @@ import { Groups } from "../../groups/Groups.ts"
 import type { LocalityConfig, LocalityParts } from "../config.ts"
 import { spreadLeaders } from "../spread/spreadLeaders.ts"
 import { localityStatus } from "../status.ts"
-import { avoidRestarts } from "./avoidRestarts.ts"
-import { makeDataReading } from "./dataReading.ts"
-import { followDrainsAndPauses, transfersLeaders } from "./evacuation.ts"
-import { groupsDecidedHere } from "./groupsDecidedHere.ts"
+import { followDrainsAndPauses, followObstacles, transfersLeaders } from "./evacuation.ts"
 import { leaderAfter } from "./leaderAfter.ts"
-import { makeTransferCause } from "./transferCause.ts"
+import { placedGroups } from "./placedGroups.ts"
 import { udpEcho } from "./udpEcho.ts"
 
 /** Places leaders until the scope closes. */
@@ -48,17 +45,25 @@ export const placerLayer = (config: LocalityConfig, parts: LocalityParts, engine
       const { calls } = yield* PeerNetwork
       const { election } = yield* AgentElection
       const locality = yield* buildLocality(config, parts, engine)
-      const denials = yield* followDenials(locality)
+      const obstacleOf = yield* followObstacles(locality)
       yield* groups.setPlacer({
         get evacuates() {
           return transfersLeaders(locality)
         },
         latest: locality.latest,
-        denialOf: (group) => denials.get(group),
+        obstacleOf,
         scores: (status) => locality.scores(status),
         nextMove: (group, leader) => leaderAfter(locality, group, leader)
       })
-      yield* spreadLeaders({ calls, config, decisions, election, history: groups.history, locality, store: groups.observer })
+      yield* spreadLeaders({
+        calls,
+        config,
+        decisions,
+        election,
+        history: groups.history,
+        locality,
+        store: groups.observer
+      })
       yield* followDrainsAndPauses(locality, config)
       yield* recordTransfers(locality)
       yield* reportLocality(locality)
@@ -96,22 +101,15 @@ const buildLocality = Effect.fnUntraced(function* (
     udp: udpEcho(config),
     swim: swimRtt
   }
-  const checked = yield* avoidRestarts(engine)
-  const cause = yield* makeTransferCause
-  const decidedHere = groupsDecidedHere(checked.engine, {
-    store: (yield* Groups).observer,
-    cause,
-    self: config.node.id
-  })
+  const { groups, inputs, passedOver } = yield* placedGroups(engine, config.drain.deadline)
   const layer = LeaderLocality.layer(optionsOf(config, parts), {
-    draining: yield* drainedPlaces(checked.passedOver),
-    dataReading: yield* makeDataReading(config.drain.deadline),
-    checkTransfer: (group, to) => cause({ group, to }),
+    ...inputs,
+    draining: yield* drainedPlaces(passedOver),
     // The host alone would not do: behind a proxy, all replicas have the same one.
     machineOf: ({ address, id }) => `${nodeOfReplica(id, new Set()) ?? id} ${hostOf(address)}`
   }).pipe(
     Layer.provide([parts.rttProbe ?? probes[config.locality.probe], HeartbeatRowExchange.layer]),
-    Layer.provide(Layer.succeed(ConsensusGroups, decidedHere))
+    Layer.provide(Layer.succeed(ConsensusGroups, groups))
   )
   return Context.get(yield* Layer.build(layer), LeaderLocality)
 })
@@ -141,23 +139,6 @@ const swimRtt: Layer.Layer<RttProbe, never, Membership | PeerCalls> = Layer.unwr
     })
   )
 )
-
-/**
- * Tracks the groups whose last transfer the engine refused for lack of permission. The newest decision does not show
- * that, because it only waits for the next attempt.
- */
-const followDenials = Effect.fnUntraced(function* (locality: LeaderLocality["Service"]) {
-  const denials = new Map<string, string>()
-  yield* Stream.runForEach(locality.decisions, ({ action, group }) =>
-    Effect.sync(() => {
-      if (action._tag !== "Transfer") return
-      const { outcome } = action
-      if (outcome._tag === "failed" && outcome.kind === "Unauthorized") denials.set(group, outcome.detail)
-      else denials.delete(group)
-    })
-  ).pipe(Effect.forkScoped({ startImmediately: true }))
-  return denials
-})
 
 /** Writes this agent's transfers into the events and the history. */
 const recordTransfers = Effect.fnUntraced(function* (locality: LeaderLocality["Service"]) {

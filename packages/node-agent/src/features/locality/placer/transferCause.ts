@@ -6,8 +6,7 @@ import { Effect } from "effect"
 import { Health } from "../../../Health.ts"
 import { pinnedReplica } from "../../drain/core/pins.ts"
 import { Overrides } from "../../drain/Overrides.ts"
-import { Turns } from "../../drain/Turns.ts"
-import type { Decider } from "./groupsDecidedHere.ts"
+import type { LeaderCause } from "../../groups/history/LeaderChange.ts"
 
 /**
  * The node is draining, the group returns to its pin, or the place is better. Only a drain goes on without the agents'
@@ -16,16 +15,16 @@ import type { Decider } from "./groupsDecidedHere.ts"
 export const makeTransferCause = Effect.gen(function* () {
   const health = yield* Health
   const { current, decisions } = yield* Overrides
-  const turns = yield* Turns
-  const cause: Decider["cause"] = Effect.fnUntraced(function* ({ group = "", to }) {
+  return Effect.fnUntraced(function* (
+    group: string,
+    to: string | undefined
+  ): Effect.fn.Return<LeaderCause, ConsensusError> {
     if ((yield* health.drainState)._tag !== "Serving") return { kind: "drain" }
     const known = yield* current
-    const objection = yield* Effect.match(decisions?.read ?? current, {
+    const detail = yield* Effect.match(decisions?.read ?? current, {
       onSuccess: (stored) => objectionTo(group, known, stored),
       onFailure: ({ detail }) => `the drains, pauses and restarts are not known: ${detail}`
     })
-    // An engine that chooses the successor itself could choose a node in its turn.
-    const detail = objection ?? (to === undefined ? yield* turns.whyNotNow(undefined) : undefined)
     if (detail !== undefined) {
       const reason = new NotEligible({ target: to ?? "another voter", detail })
       return yield* new ConsensusError({ group, operation: "transfer", reason })
@@ -33,7 +32,6 @@ export const makeTransferCause = Effect.gen(function* () {
     const isPinned = to !== undefined && pinnedReplica(known.pins, group) === to
     return isPinned ? { kind: "pin", reason: `an operator pinned it to ${to}` } : { kind: "locality" }
   })
-  return cause
 })
 
 /** What the leader has stored against a move that was planned with the `known` overrides. */

@@ -11,6 +11,7 @@ import { Failed } from "../../../hosting/replicaFailure.ts"
 import { livingAgents } from "../../../peers/gather.ts"
 import { inspectWithin } from "../../../runtime/engines/shareReadings.ts"
 import { EventLog } from "../../../runtime/events/EventLog.ts"
+import type { Executor } from "../../groups/executor.ts"
 import { markKey, type MarkKind, markOf, type Marks } from "../model/core/marks.ts"
 import { isSame, type Named } from "../model/core/Named.ts"
 import { healthOf } from "../model/core/replicaHealth.ts"
@@ -23,9 +24,10 @@ import { withHealth } from "./core/withHealth.ts"
 
 export type Inspector = Effect.Success<ReturnType<typeof makeInspector>>
 
-/** A node with the means to inspect its groups. */
+/** A node with the means to inspect and change its groups. */
 export interface InspectingNode extends LocalNode {
   readonly inspector: Inspector
+  readonly executor: Executor
 }
 
 export const makeInspector = Effect.fnUntraced(function* (node: LocalNode, calls: NodeCalls, reports: LastReports) {

@@ -4,7 +4,7 @@ import { Deferred, Effect, Random, Result, Struct } from "effect"
 
 import type { ReplicaFailure } from "../../../hosting/replicaFailure.ts"
 import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
-import type { GroupObserver, ObserverUpdates } from "../../groups/observe/GroupObserver.ts"
+import type { ObserverUpdates } from "../../groups/observe/GroupObserver.ts"
 import type { Settings } from "../config.ts"
 import { isBarred } from "../model/core/lifecycle/mayServe.ts"
 import { isSame, keyOf, type Named } from "../model/core/Named.ts"
@@ -31,7 +31,7 @@ export interface LocalNode {
   readonly marks: MarkStore
   readonly cas: ClientCas
   readonly engine: OpenEngine
-  readonly observer: Pick<GroupObserver & ObserverUpdates, "noteHandOver" | "own">
+  readonly observer: Pick<ObserverUpdates, "own">
   readonly settings: Settings
 }
 

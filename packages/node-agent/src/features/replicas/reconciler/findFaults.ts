@@ -1,16 +1,19 @@
 /** Inspects one group's data, and finds the members that are damaged or may not lead. */
 import type { MembersReading } from "@coterie/election"
+import { whyPassedOver } from "@coterie/election/rules"
 import type { GroupFacts } from "@coterie/rebalancer/replicas"
 import { Effect } from "effect"
 
 import { isCalled } from "../../../engines/core/answerStop.ts"
+import { findGroup, type GroupInReading, memberCalled } from "../../../engines/core/mayLead.ts"
 import { Failed } from "../../../hosting/replicaFailure.ts"
 import type { InspectingNode } from "../health/Inspector.ts"
-import { lastingFault } from "./core/lastingFault.ts"
 
 type Faults = Pick<GroupFacts, "damaged" | "mayNotLead"> & {
   /** By learner, the settings in which it differs from the voters. */
   readonly differing: ReadonlyMap<string, ReadonlyArray<string>>
+  /** The reading in which they were found. */
+  readonly found: GroupInReading | undefined
 }
 
 /**
@@ -37,10 +40,12 @@ export const findFaults = Effect.fnUntraced(
     const copyOf = (name: string) => copies.find(({ member }) => member === inspected(name)?.name)
     const each = (why: (name: string) => string | undefined) =>
       members.flatMap(({ name }) => [why(name) ?? []].flat().map((text) => ({ name, why: text })))
+    const found = findGroup([{ name: engine.name, reading }], group)
     return {
+      found,
       differing: new Map(members.map(({ name }) => [name, copyOf(name)?.differsIn ?? []])),
       damaged: each(damageOf),
-      mayNotLead: each((name) => lastingFault([{ name: engine.name, reading }], group, name))
+      mayNotLead: each((name) => found && whyPassedOver(reading, found.group, memberCalled(reading, name)))
     } satisfies Faults
   },
   Effect.catch(({ message: why }) => Effect.succeed(`the search for damage failed: ${why}`))

@@ -11,8 +11,8 @@
  * 2. A step that gives a vote or the leadership, removes a working voter, or deletes data relies on the members' data.
  *    An inspection loads the members, so it runs only then, or on request. It takes a while, so the agent reads and
  *    chooses again. If the inspection fails, the step waits.
- * 3. It sends a change of members to the engine itself. Just before, it stores the coordinator's fencing token, which
- *    fails if this node has seen a later one.
+ * 3. It gives a change of members to its own executor. The fence stores the coordinator's fencing token, and fails if
+ *    this node has seen a later one.
  * 4. It returns an order for a host, such as a start or a deletion, to the coordinator. `takeStep.ts` checks the
  *    reading against the group's identity, applies the guards again, and sends the order. `node/hostCommands.ts`
  *    ignores an order that is out of date.
@@ -22,14 +22,19 @@
  * the result of the last one: the next reading and the nodes' records show how far a move has come, so any coordinator
  * can continue it.
  */
-import type { MembersView, Newcomer } from "@coterie/election"
-import { type HostedReplica, type HostOrder, nextReplicaStep, type ReplicaStep } from "@coterie/rebalancer/replicas"
+import type { MembersReading, MembersView, Newcomer } from "@coterie/election"
+import {
+  type GroupFacts,
+  type HostedReplica,
+  type HostOrder,
+  nextReplicaStep,
+  type ReplicaStep
+} from "@coterie/rebalancer/replicas"
 import { Effect } from "effect"
 
 import { Failed, fromSentence, Refused, type ReplicaFailure } from "../../../hosting/replicaFailure.ts"
 import { delegate } from "../../../peers/delegate.ts"
 import { Overrides } from "../../drain/Overrides.ts"
-import { sendChange } from "../../groups/sendChange.ts"
 import type { InspectingNode } from "../health/Inspector.ts"
 import { type MarkKind, markOf } from "../model/core/marks.ts"
 import { type HostCommand, stepCall, type StepFailure, type StepReply, type StepRequest } from "../model/nodeCalls.ts"
@@ -46,10 +51,10 @@ const stepInGroup = Effect.fnUntraced(function* (
   closePort: ClosePort | undefined
 ): Effect.fn.Return<StepReply, StepError> {
   const { facts, group, token } = request
-  const { store, observer } = node
-  const { damaged, step, view } = yield* chooseStep(request, node)
+  const { executor, store } = node
+  const { faults, step, view } = yield* chooseStep(request, node)
   const { leader, members } = view.reading
-  const damageOf = (name: string) => damaged?.find((one) => one.name === name)?.why
+  const damageOf = (name: string) => faults?.damaged?.find((one) => one.name === name)?.why
   const reply = {
     reading: {
       leader: members.find(({ id }) => id === leader)?.name,
@@ -72,9 +77,14 @@ const stepInGroup = Effect.fnUntraced(function* (
     const { name, peerAddress } = change.newcomer
     return { admitted: [...admitted.filter((one) => one.group !== group), { group, name, peerAddress }] }
   })
-  const sent = yield* sendChange(view, { group, change, fence, cause }, observer)
+  // Any sound voter is better than a leader that is distrusted.
+  const isDistrusted = facts.distrusted?.includes(reply.reading.leader ?? "") === true
+  const read = Effect.succeed(isDistrusted ? undefined : faults?.found)
+  // No operator is there to accept an unread fact, and `core/guards.ts` has judged the inspection.
+  const order = { group, change, fence, cause, read, acceptsUnchecked: true }
+  const { _tag: outcome, ...said } = yield* executor.changeMembers(view, order)
   const member = "member" in change ? change.member : undefined
-  return { ...reply, sent: { ...sent, change: change._tag, member } }
+  return { ...reply, sent: { outcome, ...said, change: change._tag, member } }
 })
 
 const cause = { kind: "replicas", reason: "the old leader's replica is being removed" }
@@ -86,7 +96,8 @@ const chooseStep = Effect.fnUntraced(function* ({ facts, group, inspects, token 
     _tag === "Unauthorized" ? { _tag, message } : new Failed({ message })
   )
   const first = yield* read
-  const proposed = handOverIfDiscarded(nextReplicaStep(facts, first.reading), facts, first, node)
+  const proposed =
+    noteOfChange(facts, first.reading) ?? handOverIfDiscarded(nextReplicaStep(facts, first.reading), facts, first, node)
   const step = guarded(proposed, {
     isOpening: yield* restartsOpening(proposed, facts, first),
     ...doubtsAbout(proposed, facts, first, node)
@@ -95,17 +106,33 @@ const chooseStep = Effect.fnUntraced(function* ({ facts, group, inspects, token 
   const faults = needsInspection ? yield* findFaults(node, first.reading, facts.distrusted) : undefined
   if (typeof faults === "string" && inspects === true) return yield* new Failed({ message: faults })
   if (typeof faults !== "object")
-    return { view: first, step: guarded(step, { inspectionFailure: faults }), damaged: undefined }
+    return { view: first, step: guarded(step, { inspectionFailure: faults }), faults: undefined }
   const view = yield* read
-  const next = handOverIfDiscarded(nextReplicaStep({ ...facts, ...faults }, view.reading), facts, view, node)
+  const informed = { ...facts, ...faults }
+  const next = handOverIfDiscarded(nextReplicaStep(informed, view.reading), informed, view, node)
   const inspection = { ...faults, facts, cause: step, before: first.reading, after: view.reading }
   const isOpening = yield* restartsOpening(next, facts, view)
   return {
     view,
     step: guarded(next, { isOpening, inspection, ...doubtsAbout(next, facts, view, node) }),
-    damaged: faults.damaged
+    faults
   }
 })
+
+/**
+ * After a change of the voters, every step waits until the coordinator has confirmed them. It does that with this very
+ * reading, before it sends an order. So an order that only notes the change needs no reading of its own.
+ */
+const noteOfChange = (facts: Facts, reading: MembersReading): ReplicaStep | undefined => {
+  const voters = reading.members.flatMap(({ isVoter, name }) => (isVoter ? name : []))
+  const confirmed = new Set(facts.confirmedVoters ?? voters)
+  if (confirmed.symmetricDifference(new Set(voters)).size === 0) return undefined
+  const step = nextReplicaStep({ ...facts, confirmedVoters: voters }, reading)
+  if (step._tag !== "Host") return undefined
+  const { _tag, name } = step.order
+  // The intent protects a new replica until the nodes have stored a membership that lists it.
+  return _tag === "NoteVote" || (_tag === "Finish" && confirmed.has(name)) ? step : undefined
+}
 
 const doubtsAbout = (step: ReplicaStep, facts: Facts, view: MembersView, node: InspectingNode) => {
   const { group, members } = view.reading
@@ -146,7 +173,7 @@ const unsoundLeaderOf = (
  */
 const handOverIfDiscarded = (
   step: ReplicaStep,
-  facts: Facts,
+  facts: Facts & Pick<GroupFacts, "mayNotLead">,
   { reading }: MembersView,
   { marks, store }: InspectingNode
 ): ReplicaStep => {
@@ -163,7 +190,8 @@ const handOverIfDiscarded = (
     !facts.nodes.some(
       ({ hasTurn, id }) => hasTurn && facts.replicas.some((one) => one.name === name && one.node === id)
     )
-  const successor = reading.members.find(({ isCaughtUp, isVoter, name }) => isVoter && isCaughtUp && isFit(name))
+  const fit = reading.members.filter(({ isCaughtUp, isVoter, name }) => isVoter && isCaughtUp && isFit(name))
+  const successor = fit.find(({ name }) => facts.mayNotLead?.some((one) => one.name === name) !== true) ?? fit[0]
   return successor === undefined
     ? { _tag: "Wait", summary: `waiting for a voter that can take over from the discarded ${leader}` }
     : {

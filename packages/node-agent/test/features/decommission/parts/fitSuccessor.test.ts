@@ -19,7 +19,7 @@ const withFaulty = (...faulty) => {
     ...readingOf(membersOn("a", "b", "c"), groupOf("db", { n1: "current", n2: "current", n3: "current" })),
     findings: [{ members: faulty, summary: "its data differs", impairs: "copy" }]
   }
-  return Effect.succeed([{ name: "etcd", reading }])
+  return Effect.succeed({ reading, group: reading.groups[0] })
 }
 
 /** The step that takes the leader `n1` out, which would hand over to `n2`. */

@@ -4,6 +4,9 @@ import { Effect } from "effect"
 
 import { makeFence } from "../../../../src/features/decommission/makeFence.ts"
 import { stepInGroup } from "../../../../src/features/decommission/parts/groupPart.ts"
+import { Turns } from "../../../../src/features/drain/Turns.ts"
+import { executor } from "../../../../src/features/groups/executor.ts"
+import { Groups } from "../../../../src/features/groups/Groups.ts"
 
 const members = ["n1", "n2", "n3", "n4"].map((name) => ({
   id: name,
@@ -17,12 +20,16 @@ const members = ["n1", "n2", "n3", "n4"].map((name) => ({
 /** An agent that is asked to take the leader n1 out. `step` returns what the engine got, or why it got nothing. */
 const delegateAt = (leadership) => {
   const noted = []
+  const noteHandOver = (one) =>
+    Effect.sync(() => (noted.push(one), (ending) => Effect.sync(() => ending ?? noted.pop())))
   const delegate = {
     fence: makeFence({ leadership: Effect.succeed(leadership) }, () => 0),
     readEngines: Effect.succeed([]),
-    observer: {
-      noteHandOver: (one) => Effect.sync(() => (noted.push(one), () => Effect.sync(() => noted.pop())))
-    }
+    executor: executor.pipe(
+      Effect.provideService(Turns, { guard: (_, work) => work }),
+      Effect.provideService(Groups, { observer: { noteHandOver } }),
+      Effect.runSync
+    )
   }
   const step = Effect.fnUntraced(function* (token: number | undefined) {
     const sent = []

@@ -9,7 +9,7 @@ import { Health } from "../../../../src/Health.ts"
 
 const readerWith = ({ state = "Serving", thorough }) =>
   Effect.provideContext(
-    makeDataReading(Duration.seconds(25)),
+    Effect.map(makeDataReading(Duration.seconds(25)), ({ recent }) => recent),
     Context.make(EngineHealth, { about: () => thorough, latest: Effect.succeed([]) } as never).pipe(
       Context.add(Membership, { self: "n1" } as never),
       Context.add(Health, { drainState: Effect.succeed({ _tag: state }) } as never)

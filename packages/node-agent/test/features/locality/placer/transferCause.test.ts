@@ -3,18 +3,16 @@ import { assert, it } from "@effect/vitest"
 import { Context, Effect } from "effect"
 
 import { Overrides } from "../../../../src/features/drain/Overrides.ts"
-import { Turns } from "../../../../src/features/drain/Turns.ts"
 import { makeTransferCause } from "../../../../src/features/locality/placer/transferCause.ts"
 import { Health } from "../../../../src/Health.ts"
 
 /** The cause of a handover, or why it must not begin, at an agent whose copy of the overrides is still empty. */
-const verdict = (read, { state = "Serving", wanted = { to: "n2" } } = {}) =>
+const verdict = (read, { state = "Serving" } = {}) =>
   makeTransferCause.pipe(
-    Effect.flatMap((cause) => cause({ group: "g", ...wanted })),
+    Effect.flatMap((cause) => cause("g", "n2")),
     Effect.match({ onSuccess: ({ kind }) => kind, onFailure: ({ message }) => message }),
     Effect.provideContext(
       Context.make(Overrides, { current: Effect.succeed(nothingDecided), decisions: { read } } as never).pipe(
-        Context.add(Turns, { whyNotNow: () => Effect.succeed("n3 is being restarted") } as never),
         Context.add(Health, { drainState: Effect.succeed({ _tag: state }) } as never)
       )
     )
@@ -36,8 +34,4 @@ it.effect("without the agents' leader, only a drain hands over", () =>
     assert.include(yield* verdict(noLeader), "n1 knows of no leader")
     assert.strictEqual(yield* verdict(noLeader, { state: "Draining" }), "drain")
   })
-)
-
-it.effect("the engine may not choose a successor during a turn", () =>
-  Effect.map(verdict(stored(), { wanted: {} }), (said) => assert.include(said, "n3 is being restarted"))
 )

@@ -1,0 +1,124 @@
+/**
+ * The engine's groups as placement gets them. It decides only about those that are this agent's, and its transfers go
+ * through the executor.
+ */
+import {
+  ConsensusError,
+  ConsensusGroups,
+  type EngineAbilities,
+  type GroupStatus,
+  NotEligible,
+  type StepDown,
+  type TransferOutcome
+} from "@coterie/election"
+import { Membership, monotonicMillis } from "@coterie/membership"
+import { type Duration, Effect, Schedule } from "effect"
+
+import { checkReading, executor, type HandoverRefused } from "../../groups/executor.ts"
+import { Groups } from "../../groups/Groups.ts"
+import { endingOf } from "../../groups/transfer/recentTransfers.ts"
+import { makeDataReading } from "./dataReading.ts"
+import { makeTransferCause } from "./transferCause.ts"
+
+/** No replica has this id. */
+const nowhere = ""
+
+/** For how long placement leaves out a target that was in its turn. */
+const passOverMillis = 120_000
+
+/**
+ * A drain also moves the agents' leadership, and meanwhile nobody knows whose turn it is. That is no reason to pass a
+ * target over.
+ */
+const whileUnknown = { schedule: Schedule.spaced("500 millis"), times: 8 }
+
+const notEligible = (group: string, to: string | undefined, { detail }: HandoverRefused) =>
+  new ConsensusError({
+    group,
+    operation: "transfer",
+    reason: new NotEligible({ target: to ?? "another voter", detail })
+  })
+
+/** Also returns the inputs of `LeaderLocality` that go with them, and the replicas that were in their turn lately. */
+export const placedGroups = Effect.fnUntraced(function* (
+  groups: ConsensusGroups["Service"],
+  stopDeadline: Duration.Duration
+) {
+  const { handOver } = yield* executor
+  const causeOf = yield* makeTransferCause
+  const readings = yield* makeDataReading(stopDeadline)
+  const refusedAt = new Map<string, number>()
+
+  const propose = Effect.fnUntraced(function* (group: string, to: string | undefined) {
+    const cause = yield* causeOf(group, to)
+    // A draining node may stop next, and the engine would then elect any voter. It may be in its turn itself.
+    const isDrain = cause.kind === "drain"
+    const successors = isDrain && to === undefined ? [] : undefined
+    return { group, to, cause, successors, isCaughtUp: true, acceptsUnchecked: isDrain }
+  })
+  const transfer = Effect.fnUntraced(function* (
+    { group, term, to }: { readonly group: string; readonly to?: string; readonly term: number | undefined },
+    send: () => Effect.Effect<TransferOutcome, ConsensusError>
+  ) {
+    const handover = { read: readings.last(group), send: Effect.suspend(send), endingOf: endingOf(term) }
+    return yield* handOver({ ...(yield* propose(group, to)), ...handover }).pipe(
+      Effect.retry({ ...whileUnknown, while: ({ reason }) => reason === "inTurn" }),
+      Effect.catchTag("HandoverRefused", (refused) =>
+        Effect.flatMap(monotonicMillis, (now) => {
+          if (to !== undefined && refused.reason === "inTurn") refusedAt.set(to, now)
+          return Effect.fail(notEligible(group, to, refused))
+        })
+      )
+    )
+  })
+  const inputs = {
+    dataReading: (group: string) => Effect.map(readings.recent(group), (found) => found?.reading),
+    // A refusal here uses none of the group's attempts. In place of an unfit target, placement chooses another itself.
+    checkTransfer: Effect.fnUntraced(function* (group: string, to: string) {
+      const proposal = yield* propose(group, to)
+      if (proposal.acceptsUnchecked) return
+      yield* Effect.catch(checkReading({ ...proposal, read: readings.recent(group) }), (refused) =>
+        refused.reason === "unfit" ? Effect.void : Effect.fail(notEligible(group, to, refused))
+      )
+    })
+  }
+
+  const { self } = yield* Membership
+  const { observer } = yield* Groups
+  /** Where another agent decides, this one sits beside no replica. So it measures nothing, and moves nothing. */
+  const asDecided = (status: GroupStatus) =>
+    Effect.map(observer.decidingAgent(status), (decides) => (decides === self ? status : { ...status, self: nowhere }))
+  const allAsDecided = Effect.fnUntraced(function* (statuses: ReadonlyMap<string, GroupStatus | undefined>) {
+    const decided = new Map<string, GroupStatus | undefined>()
+    for (const [group, status] of statuses) decided.set(group, status && (yield* asDecided(status)))
+    return decided
+  })
+  const executed = (stepDown: StepDown | undefined): StepDown | undefined =>
+    stepDown && ((group, options) => transfer({ group, term: options?.term }, () => stepDown(group, options)))
+
+  return {
+    inputs,
+    passedOver: Effect.map(monotonicMillis, (now): ReadonlyArray<string> => {
+      for (const [target, at] of refusedAt) if (now - at >= passOverMillis) refusedAt.delete(target)
+      return [...refusedAt.keys()]
+    }),
+    groups: ConsensusGroups.of({
+      ...groups,
+      // Read each time: an engine's capabilities are known only after its first answer.
+      get capabilities() {
+        return groups.capabilities
+      },
+      status: (group) => Effect.flatMap(groups.status(group), asDecided),
+      statuses: groups.statuses && Effect.flatMap(groups.statuses, allAsDecided),
+      transferLeadership: (group, to, options) =>
+        transfer({ group, to, term: options?.term }, () => groups.transferLeadership(group, to, options)),
+      stepDown: executed(groups.stepDown),
+      ...(groups.engineOf !== undefined && {
+        engineOf: (group: string): EngineAbilities | undefined => {
+          const abilities = groups.engineOf?.(group)
+          return abilities && { ...abilities, stepDown: executed(abilities.stepDown) }
+        }
+      })
+    })
+  }
+})

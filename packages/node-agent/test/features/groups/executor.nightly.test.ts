@@ -1,0 +1,203 @@
+/** Each refusal of the executor, through each command and loop that hands a group over. */
+import { GroupMembers, InMemoryGroups, Unavailable } from "@coterie/election"
+import { makeSwimMemoryNetwork } from "@coterie/membership/testing"
+import { assert, describe, it } from "@effect/vitest"
+import { Context, Effect, Latch, Layer, Schema } from "effect"
+
+import { ApiServer, defineEngine, defineFeature, makeAgent, required } from "../../../src/compose.ts"
+import { newSwimKey } from "../../../src/config/sections/swimKey.ts"
+import { builtInFeatures } from "../../../src/features/builtIn.ts"
+import { Turns } from "../../../src/features/drain/Turns.ts"
+import { groupOf, readingOf } from "../../support/engineReadings.ts"
+import { stopTogether } from "../../swimFleet.ts"
+import { temporaryFolder } from "../../temporaryFolder.ts"
+import { coterie } from "../decommission/fleet.ts"
+import { quickly, until } from "../replicas/fleet.ts"
+
+const names = ["n1", "n2", "n3"]
+const successors = ["n2", "n3"]
+
+/** n1 leads from far away. All ports of the engine send a handover to `sent`, and then wait for `answered`. */
+const makeEngine = Effect.fnUntraced(function* ({ failsTransfers = false, ...fault }) {
+  const options = {
+    groups: { default: { leader: "n1", voters: names } },
+    rtt: (...ends) => (ends.includes("n1") ? 256 : 20)
+  }
+  const world = Context.get(yield* Layer.build(InMemoryGroups.layer(options)), InMemoryGroups)
+  const failure = { _tag: "Fails", reason: new Unavailable({ detail: "no route" }) }
+  if (failsTransfers) yield* Effect.replicateEffect(world.script("default", failure), 100)
+  const leader = Effect.map(world.leadership("default"), (now) => now.leader)
+  const answered = Latch.makeUnsafe(true)
+  const sent = []
+  const send = (to) => Effect.suspend(() => (sent.push(to), Effect.andThen(answered.await, world.elect("default", to))))
+  const inspect = () =>
+    Effect.map(leader, (now) => {
+      const group = { ...groupOf("default", { n1: "current", n2: "current", n3: "current" }), leader: now }
+      return {
+        ...readingOf(
+          names.map((name) => ({ name })),
+          group
+        ),
+        ...fault
+      }
+    })
+  const members = names.map((name) => ({
+    ...{ id: name, name, peerAddress: `${name}:1`, clientAddress: `${name}:2`, silentMillis: 0 },
+    ...{ isVoter: true, answers: true, isCaughtUp: true }
+  }))
+  const memory = defineEngine({
+    keys: { member: required(Schema.String, "The member beside this agent.") },
+    open: ({ member }) =>
+      Effect.succeed({
+        inspect,
+        handOver: { run: ({ to }) => Effect.as(send(to), to) },
+        groups: {
+          ...world.at(member),
+          transferLeadership: (group, to) =>
+            Effect.flatMap(leader, (now) =>
+              now === member && !failsTransfers
+                ? Effect.as(send(to), { _tag: "Moved", leader: to, term: 2 })
+                : world.at(member).transferLeadership(group, to)
+            )
+        }
+      }),
+    members: ({ member: self }) =>
+      Layer.succeed(GroupMembers, {
+        engine: "memory",
+        list: Effect.succeed(["default"]),
+        read: () =>
+          Effect.map(leader, (now) => ({
+            reading: { group: "default", self, leader: now, members, joinsAs: "learner" },
+            send: (change) =>
+              Effect.as(change._tag === "TransferLeadership" ? send(change.member) : Effect.void, { _tag: "Accepted" })
+          }))
+      })
+  })
+  return { answered, sent, feature: defineFeature({ name: "memory", engines: { memory } }) }
+})
+
+/** The agents are paused, so that placement waits for `resume`. */
+const startAgents = Effect.fnUntraced(function* ({ mode = "advise" }, fault = {}) {
+  const network = yield* makeSwimMemoryNetwork
+  const stateFolder = yield* temporaryFolder
+  const together = yield* stopTogether
+  const engine = yield* makeEngine(fault)
+  const program = makeAgent([...builtInFeatures, engine.feature])
+  const keys = [newSwimKey()]
+  const start = Effect.fnUntraced(function* (id) {
+    const config = yield* program.configFrom({
+      cluster: "test",
+      node: { id, stateFolder },
+      api: { ops: "127.0.0.1:0" },
+      peer: { listen: "127.0.0.1:0" },
+      membership: { mode: "swim", seeds: ["127.0.0.1:3"], keys },
+      election: { voters: ["n3"] },
+      backend: { kind: "memory", member: id },
+      locality: { mode, interval: "2s", settle: "0s", persistence: "0s" },
+      drain: { readinessDelay: "0s" },
+      decommission: { enabled: true }
+    })
+    const swimTransport = network.layer(`127.0.0.1:${id.slice(1)}`)
+    return yield* together(Layer.build(program.layer(config, { swimTransport })))
+  })
+  const n3 = yield* start("n3")
+  const run = (line, agent = n3) => coterie(Context.get(agent, ApiServer).url, line)
+  yield* until(run("pause"), (said) => said.startsWith("0"))
+  yield* start("n2")
+  const n1 = yield* start("n1")
+  yield* Effect.sleep("5 seconds")
+  const request = (method, path, body) =>
+    Effect.promise(async () => {
+      const init = { method, headers: { "content-type": "application/json" }, body: JSON.stringify(body) }
+      return (await fetch(Context.get(n3, ApiServer).url + path, init)).text()
+    })
+  const beginTurn = Effect.andThen(
+    request("POST", "/v1/restart", { runner: "r", nodes: successors }),
+    request("PUT", "/v1/restart", {
+      runner: "r",
+      progress: { done: [], left: successors, inTurn: successors, started: { node: "n2" } }
+    })
+  )
+  return { ...engine, beginTurn, n1, request, run, turns: Context.get(n3, Turns) }
+})
+
+const entrances = [
+  { name: "a transfer at the leader's agent", begin: ({ n1, run }) => run("leader default --transfer n2", n1) },
+  { name: "a transfer at another agent", begin: ({ run }) => run("leader default --transfer n2") },
+  {
+    name: "a restart's transfer",
+    begin: ({ request }) => request("POST", "/v1/groups/default/transfer", { to: "n2", isChecked: true }),
+    // The command has checked the reading on which it planned.
+    accepts: ["damage", "unread"]
+  },
+  {
+    name: "a restart's handover by the session",
+    begin: ({ request }) =>
+      request("POST", "/v1/restart/hand-over", { title: "group default", to: "n2", dryRun: false })
+  },
+  { name: "placement", mode: "act", begin: ({ run }) => run("resume") },
+  // The node may stop next, and the engine would then elect any voter.
+  { name: "a drain", mode: "act", begin: ({ run }) => run("drain n1"), accepts: ["unread"] },
+  {
+    name: "a decommission",
+    begin: ({ run }) => run("decommission n1 --allow-fewer --detach"),
+    // No restart can begin while an operation is under way.
+    accepts: ["restart"]
+  }
+]
+
+const faults = {
+  damage: {
+    findings: [{ code: "x.data", level: "problem", members: successors, summary: "it differs", impairs: "copy" }]
+  },
+  unread: { unchecked: [{ what: "the data", needs: "the role root", blocks: { handover: names } }] }
+}
+
+describe.each(entrances)("$name", (entrance) => {
+  const { accepts = [], begin } = entrance
+  const sentAfter = (agents) => Effect.as(Effect.andThen(begin(agents), Effect.sleep("15 seconds")), agents.sent)
+
+  it.effect("hands over, names its cause in the history, and keeps a restart of the successor waiting", () =>
+    Effect.gen(function* () {
+      const agents = yield* startAgents(entrance)
+      yield* agents.answered.close
+      yield* Effect.forkChild(begin(agents))
+      yield* until(Effect.succeed(agents.sent), ({ length }) => length > 0)
+      if (!accepts.includes("restart")) {
+        yield* agents.beginTurn
+        assert.match(yield* agents.turns.obstacle, /is moving to n[23]$/)
+      }
+      yield* agents.answered.open
+      yield* until(agents.run("history --json"), (said) => /"group": ?"default"[^}]*"cause"/.test(said))
+    }).pipe(quickly)
+  )
+
+  for (const [name, fault] of Object.entries(faults))
+    it.effect(`${accepts.includes(name) ? "accepts" : "refuses"} a reading with the fault "${name}"`, () =>
+      Effect.gen(function* () {
+        const sent = yield* sentAfter(yield* startAgents(entrance, fault))
+        assert.lengthOf(sent, accepts.includes(name) ? 1 : 0)
+      }).pipe(quickly)
+    )
+
+  it.effect("gives nothing to a node that is being restarted", () =>
+    Effect.gen(function* () {
+      const agents = yield* startAgents(entrance)
+      yield* agents.beginTurn
+      assert.isEmpty(yield* sentAfter(agents))
+    }).pipe(quickly)
+  )
+})
+
+it.effect.each([
+  { what: "handovers keep failing", fault: { failsTransfers: true }, cause: /the last transfer failed: .*no route/ },
+  { what: "successors are all damaged", fault: faults.damage, cause: /cannot stand in: it differs/ }
+])("the wait for a drain whose $what ends with the cause", ({ cause, fault }) =>
+  Effect.gen(function* () {
+    const { n1, run } = yield* startAgents({ mode: "act" }, fault)
+    const said = yield* Effect.timeout(run("drain n1 --wait", n1), "2 minutes")
+    assert.match(said, cause)
+    assert.notMatch(said, /^0/)
+    if (fault.failsTransfers) assert.match(yield* run("status", n1), /n1 is draining, and cannot hand over/)
+  }).pipe(quickly)
+)
