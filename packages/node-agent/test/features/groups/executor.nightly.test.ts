@@ -42,8 +42,14 @@ const makeEngine = Effect.fnUntraced(function* ({ failsTransfers = false, ...fau
       }
     })
   const members = names.map((name) => ({
-    ...{ id: name, name, peerAddress: `${name}:1`, clientAddress: `${name}:2`, silentMillis: 0 },
-    ...{ isVoter: true, answers: true, isCaughtUp: true }
+    id: name,
+    name,
+    peerAddress: `${name}:1`,
+    clientAddress: `${name}:2`,
+    silentMillis: 0,
+    isVoter: true,
+    answers: true,
+    isCaughtUp: true
   }))
   const memory = defineEngine({
     keys: { member: required(Schema.String, "The member beside this agent.") },

@@ -88,8 +88,8 @@ const refuseUnchecked = Effect.fnUntraced(function* (wanted: TransferRequest) {
       })
       .at(0)
   )
-  yield* Effect.catch(checkReading({ group: wanted.group, to, read }), (refused) =>
-    refused.reason === "unchecked" ? Effect.fail(asProblem(refused)) : Effect.void
+  yield* checkReading({ group: wanted.group, to, read }).pipe(
+    Effect.catch((refused) => (refused.reason === "unchecked" ? Effect.fail(asProblem(refused)) : Effect.void))
   )
 })
 

@@ -77,8 +77,10 @@ export const placedGroups = Effect.fnUntraced(function* (
     checkTransfer: Effect.fnUntraced(function* (group: string, to: string) {
       const proposal = yield* propose(group, to)
       if (proposal.acceptsUnchecked) return
-      yield* Effect.catch(checkReading({ ...proposal, read: readings.recent(group) }), (refused) =>
-        refused.reason === "unfit" ? Effect.void : Effect.fail(notEligible(group, to, refused))
+      yield* checkReading({ ...proposal, read: readings.recent(group) }).pipe(
+        Effect.catch((refused) =>
+          refused.reason === "unfit" ? Effect.void : Effect.fail(notEligible(group, to, refused))
+        )
       )
     })
   }

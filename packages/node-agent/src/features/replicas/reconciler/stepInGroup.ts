@@ -54,7 +54,7 @@ const stepInGroup = Effect.fnUntraced(function* (
   const { executor, store } = node
   const { faults, step, view } = yield* chooseStep(request, node)
   const { leader, members } = view.reading
-  const damageOf = (name: string) => faults?.damaged?.find((one) => one.name === name)?.why
+  const damageOf = (name: string) => faults?.damaged.find((one) => one.name === name)?.why
   const reply = {
     reading: {
       leader: members.find(({ id }) => id === leader)?.name,

@@ -217,17 +217,18 @@ it.effect("prints the remedy for a node that stays down only once", () =>
   }).pipe(withVirtualTime)
 )
 
+const viewWith = (n2, state, lagMs?) => {
+  const group = groupOf("main", { n3: "current", n1: "current", n2: state })
+  const reading = readingOf([{ name: "n1", runId: "old" }, { name: "n2", ...n2 }, { name: "n3" }], group)
+  return { reading, nodes: nodesOf(reading), draining: [], chooserOf: () => "we", lagMs }
+}
+
 it.effect.each([
   { source: "the word of a member's peers", doubt: { isReachedByPeers: true }, lagMs: undefined },
   { source: "what the agents have kept", doubt: {}, lagMs: 2000 }
 ])("runs no command on $source, which may be older than a death", ({ doubt, lagMs }) =>
   Effect.gen(function* () {
-    const viewWith = (n2, state) => {
-      const group = groupOf("main", { n3: "current", n1: "current", n2: state })
-      const reading = readingOf([{ name: "n1", runId: "old" }, { name: "n2", ...n2 }, { name: "n3" }], group)
-      return { reading, nodes: nodesOf(reading), draining: [], chooserOf: () => "we", lagMs }
-    }
-    const before = viewWith(doubt, "current")
+    const before = viewWith(doubt, "current", lagMs)
     const after = viewWith({ silence: { cause: "refused", detail: "refused" } }, "down")
     const views = [before, before]
     yield* Effect.forkChild(

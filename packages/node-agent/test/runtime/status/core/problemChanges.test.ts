@@ -84,7 +84,8 @@ describe("a problem that the agents' leader has found", () => {
 
   /** Each check is 10 s after the last: its term, and "!" if it finds the problem, or "?" if it cannot tell. */
   const endsAt = (checks: string) => {
-    let [memory, inheritance] = [noProblems, noInheritance]
+    let memory = noProblems
+    let inheritance = noInheritance
     return checks.split(" ").findIndex((check, index) => {
       const checked = { findings: check.endsWith("!") ? [stuck] : [], isUnknown: check.endsWith("?") }
       const now = { term: Number.parseInt(check) || undefined, nowMillis: 10_000 * index }
