@@ -34,15 +34,15 @@ export const resolveNames = Effect.fnUntraced(function* (hosts: ReadonlyArray<st
 
 /**
  * Returns a function that adds the addresses of the members' hosts to a reading. A name that stops resolving, as while
- * its host is down, keeps its last addresses. Only a new name may take `patience`, so that a slow DNS server does not
+ * its host is down, keeps its last addresses. Only a new name may take `timeout`, so that a slow DNS server does not
  * hold up every reading.
  */
 export const makeHostResolver = () => {
   let known: ReadonlyMap<string, ReadonlyArray<string>> = new Map()
-  return Effect.fnUntraced(function* (reading: EngineReading, patience: Duration.Duration) {
+  return Effect.fnUntraced(function* (reading: EngineReading, timeout: Duration.Duration) {
     const hosts = reading.members.flatMap((member) => advertisedHost(member) ?? [])
     const isNew = hosts.some((host) => !isAddress(host) && !known.has(host))
-    const found = yield* resolveNames(hosts, isNew ? Duration.max(patience, lookupTimeMin) : lookupTimeMin)
+    const found = yield* resolveNames(hosts, isNew ? Duration.max(timeout, lookupTimeMin) : lookupTimeMin)
     known = new Map(Array.from(found, ([name, now]) => [name, now.length > 0 ? now : (known.get(name) ?? [])]))
     const members = withHostAddresses(reading.members, known, known.size === 0 ? [] : ownAddresses())
     return { ...reading, members }

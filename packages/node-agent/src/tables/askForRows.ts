@@ -6,7 +6,7 @@ import { type Agent, ask } from "../cli/client/askAgent.ts"
 import type { Rows } from "./Table.ts"
 
 /** Longer than an agent waits for a leader, so that its own explanation arrives. */
-const patience = Duration.seconds(15)
+const requestTimeout = Duration.seconds(15)
 
 /** Asks for a report and makes rows of it. A part of the agent that is switched off has no rows. */
 export const askForRows = <
@@ -27,5 +27,5 @@ export const askForRows = <
         onFailure: (error): Effect.Effect<Rows<Row>, E> =>
           error._tag === "NotThere" ? Effect.succeed({ rows: [] }) : Effect.fail(error)
       }),
-    patience
+    requestTimeout
   )

@@ -1,7 +1,7 @@
 import type { EngineReading } from "@coterie/election"
 import { Effect } from "effect"
 
-import { judgeLooks } from "../../src/direct/survey/judgeLooks.ts"
+import { judgePolls } from "../../src/direct/survey/judgePolls.ts"
 import { reportOf } from "../../src/features/check/reportOf.ts"
 
 /** The report and the view that `check` makes of one reading. `groups` stand for what it measured. */
@@ -9,7 +9,7 @@ export const checked = (
   reading: EngineReading,
   { groups = [], isVerbose = false, muted = [], section, without = [] } = {}
 ) => {
-  const judgement = { ...judgeLooks([{ reading }], { kind: { title: "e" }, url: "u", muted }), groups }
+  const judgement = { ...judgePolls([{ reading }], { kind: { title: "e" }, url: "u", muted }), groups }
   const recording = { engine: "e", url: "u" }
   const report = Effect.runSync(reportOf({ judgement, recording, section, title: "e" }, without))
   return { report, view: { reading, section, title: "e", isVerbose } }

@@ -8,7 +8,7 @@ import { Schema } from "effect"
 import { EngineProblem } from "../../engines/EngineSession.ts"
 import { NodeSurvey } from "./NodeSurvey.ts"
 
-const Look = Schema.Struct({
+const Poll = Schema.Struct({
   /** What the members answered to `inspect`, in the engine's own format. */
   answers: Schema.optional(Schema.Unknown),
   /** What the engine's rules make of them. A file has it only for an engine that gives no `answers`. */
@@ -23,7 +23,7 @@ const Look = Schema.Struct({
   unreachable: Schema.optional(Schema.Array(Schema.Tuple([Schema.String, Schema.String])))
 })
 /** One poll of all members. */
-export type Look = typeof Look.Type
+export type Poll = typeof Poll.Type
 
 const StrayAddress = Schema.Struct({
   address: Schema.String,
@@ -46,7 +46,7 @@ export const Recording = Schema.Struct({
   engine: Schema.String,
   /** The member that was asked first, without credentials. */
   url: Schema.String,
-  /** When the first look began, in ISO 8601. */
+  /** When the first poll began, in ISO 8601. */
   time: Schema.String,
   /** A second login, for the engine's system account, was given. */
   hasSystemLogin: Schema.optional(Schema.Boolean),
@@ -55,7 +55,7 @@ export const Recording = Schema.Struct({
   /** The value of `--expect`. */
   expected: Schema.optional(Schema.Int),
   /** The oldest first. */
-  looks: Schema.NonEmptyArray(Look),
+  looks: Schema.NonEmptyArray(Poll),
   /** The engine's own part of the report. */
   section: Schema.optional(
     Schema.Struct({

@@ -5,9 +5,9 @@ import { DateTime, Effect } from "effect"
 import { version } from "../../version.ts"
 import type { Contact } from "../contact/Contact.ts"
 import { openNode } from "../contact/openNode.ts"
-import { judgeLooks } from "./judgeLooks.ts"
+import { judgePolls } from "./judgePolls.ts"
 import { type Recording, recordingFormat } from "./Recording.ts"
-import { takeLooks } from "./takeLooks.ts"
+import { takePolls } from "./takePolls.ts"
 
 export interface CheckOptions {
   /** The codes that the operator accepts. */
@@ -29,8 +29,8 @@ export const checkEngine = Effect.fnUntraced(function* (
   const session = yield* openNode(contact, url)
   const hasSystemLogin = access.system === undefined ? undefined : true
   const options = { kind, url, hasSystemLogin, ...checking, rearrange: session.rearrange }
-  const looks = yield* takeLooks(contact, session, options)
-  const judged = judgeLooks(looks, options)
+  const looks = yield* takePolls(contact, session, options)
+  const judged = judgePolls(looks, options)
   const unanswered = yield* findUnanswered?.(judged.reading) ?? Effect.undefined
   const recording: Recording = {
     schema: recordingFormat,
@@ -46,6 +46,6 @@ export const checkEngine = Effect.fnUntraced(function* (
   return {
     session,
     recording,
-    judgement: unanswered === undefined ? judged : judgeLooks(looks, { ...options, unanswered })
+    judgement: unanswered === undefined ? judged : judgePolls(looks, { ...options, unanswered })
   }
 })

@@ -20,10 +20,10 @@ import type { EngineFlags } from "../contact/flags.ts"
 import { openNode } from "../contact/openNode.ts"
 import { readEndpoints } from "../contact/readEndpoints.ts"
 import { checkEngine } from "./checkEngine.ts"
-import { judgeLooks } from "./judgeLooks.ts"
+import { judgePolls } from "./judgePolls.ts"
 import { probeAddresses } from "./probeAddresses.ts"
 import type { StrayAddress } from "./Recording.ts"
-import { takeLooks } from "./takeLooks.ts"
+import { takePolls } from "./takePolls.ts"
 
 /**
  * Finds the engine as `check` does, and takes the same reading. The session stays open until the scope closes, and
@@ -48,7 +48,7 @@ export const openEngine = Effect.fnUntraced(function* (features: ReadonlyArray<F
   const timeoutMillis = Duration.toMillis(yield* Timeout)
   const thorough = Effect.gen(function* () {
     const deadlineMillis = (yield* monotonicMillis) + timeoutMillis
-    return judgeLooks(yield* takeLooks({ ...contact, deadlineMillis }, session, source), source).reading
+    return judgePolls(yield* takePolls({ ...contact, deadlineMillis }, session, source), source).reading
   }).pipe(Effect.scoped)
   const inspect = session.inspect?.({ timeout: session.inspectTimeout ?? usualInspectTimeout })
   const handOver = session.handOver ?? (session.groups && (yield* handOverAtLeader(contact)))

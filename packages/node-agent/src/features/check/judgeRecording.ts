@@ -1,8 +1,8 @@
 /** `coterie check --from`: the judgement of a recording, with no network. */
 import { Effect } from "effect"
 
-import { type Judgement, judgeLooks, type JudgeOptions } from "../../direct/survey/judgeLooks.ts"
-import type { Look, Recording } from "../../direct/survey/Recording.ts"
+import { type Judgement, judgePolls, type JudgeOptions } from "../../direct/survey/judgePolls.ts"
+import type { Poll, Recording } from "../../direct/survey/Recording.ts"
 import type { EngineKind } from "../../engines/EngineKind.ts"
 import { damaged } from "./recordingFile.ts"
 
@@ -13,16 +13,16 @@ export const judgeRecording = Effect.fnUntraced(function* (
   options: Omit<JudgeOptions, "hasSystemLogin" | "kind" | "rearrange" | "unanswered" | "url"> = {}
 ): Effect.fn.Return<Judgement, string> {
   const diagnosis = yield* kind.diagnosis ?? Effect.undefined
-  const withReading = Effect.fnUntraced(function* (look: Look) {
-    if (look.answers === undefined)
-      return (look.reading ?? look.nodes) === undefined
+  const withReading = Effect.fnUntraced(function* (poll: Poll) {
+    if (poll.answers === undefined)
+      return (poll.reading ?? poll.nodes) === undefined
         ? yield* Effect.fail("is damaged: one of its readings is empty")
-        : look
+        : poll
     if (diagnosis?.judge === undefined)
       return yield* Effect.fail(`holds responses from ${engine}, whose defineEngine has no diagnosis to judge them`)
-    return { ...look, reading: yield* Effect.mapError(diagnosis.judge(look.answers), damaged) }
+    return { ...poll, reading: yield* Effect.mapError(diagnosis.judge(poll.answers), damaged) }
   })
-  return judgeLooks(yield* Effect.forEach(looks, withReading), {
+  return judgePolls(yield* Effect.forEach(looks, withReading), {
     ...options,
     kind: { ...kind, title: kind.title ?? engine },
     url,

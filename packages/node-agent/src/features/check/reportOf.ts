@@ -4,7 +4,7 @@ import { Effect, Struct } from "effect"
 
 import { type CliFailure, usageError } from "../../cli/exit.ts"
 import { sentencesOf } from "../../core/sentencesOf.ts"
-import type { Judgement } from "../../direct/survey/judgeLooks.ts"
+import type { Judgement } from "../../direct/survey/judgePolls.ts"
 import { answerStop, selectionOf } from "../../engines/core/answerStop.ts"
 import { leavesVerdictOpen } from "../../engines/core/diagnose.ts"
 import { placeOf } from "../../engines/core/survival.ts"

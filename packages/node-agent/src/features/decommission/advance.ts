@@ -1,4 +1,4 @@
-/** One turn of the operation in progress: the first part that is not done takes one step, or the operation ends. */
+/** Advances the operation in progress: the first part that is not done takes one step, or the operation ends. */
 import { Membership } from "@coterie/membership"
 import { Effect, Struct } from "effect"
 

@@ -25,7 +25,7 @@ const watchMillis = 10_000
 /** Pause after a change of the list of agents. Among voters, a new term ends it. */
 const relistMillis = 300
 
-/** The latest turn of an operation. */
+/** The latest step of an operation. */
 interface Latest {
   readonly node: string
   readonly tracking: Tracking
@@ -52,8 +52,8 @@ export const makeCoordinator = Effect.fnUntraced(function* (
   const announce = Effect.gen(function* () {
     yield* publish((yield* election.leadership).term, statusOf(yield* store.read, latest, returned, votes.obstacle()))
   })
-  /** Returns how long to wait before the next turn. */
-  const turn = Effect.gen(function* () {
+  /** Returns how long to wait before the next step. */
+  const step = Effect.gen(function* () {
     yield* ordered.close
     if (!isEnabled()) return Infinity
     const all = (stored = yield* store.read)
@@ -62,9 +62,9 @@ export const makeCoordinator = Effect.fnUntraced(function* (
     returned = operation === undefined ? yield* watchDecommissioned(all) : []
     if (operation !== undefined) {
       yield* renewDrains(all)
-      // A turn may be slow, and `status` should show the operation from its start.
+      // A step may be slow, and `status` should show the operation from its start.
       yield* announce
-      latest = yield* takeTurn(store, operation, all, latest?.node === operation.node ? latest : undefined)
+      latest = yield* takeStep(store, operation, all, latest?.node === operation.node ? latest : undefined)
     }
     yield* announce
     if (operation !== undefined) return latest?.tracking.pauseMillis ?? 0
@@ -78,17 +78,17 @@ export const makeCoordinator = Effect.fnUntraced(function* (
   })
   return {
     loop: lock
-      .withPermits(1)(turn)
+      .withPermits(1)(step)
       .pipe(
         // Just after an election, the overrides are not read yet.
         Effect.orElseSucceed(() => 500),
         Effect.flatMap((millis) => Effect.timeoutOption(ordered.await, millis)),
         Effect.forever,
-        (turns) => Effect.andThen(forgetAfterGap, turns)
+        (steps) => Effect.andThen(forgetAfterGap, steps)
       ),
     wake: Effect.asVoid(ordered.open),
     between: <A, E, R>(order: Effect.Effect<A, E, R>) => lock.withPermits(1)(Effect.ensuring(order, ordered.open)),
-    /** Forgets the last operation's turns, as a new one has begun or this one is turned round. */
+    /** Forgets the last operation's steps, as a new one has begun or this one is turned round. */
     forget: Effect.sync(() => void (latest = undefined)),
     progress: (operation: Operation, all: ReadonlyArray<Operation>) =>
       progressOf(operation, all, latest?.node === operation.node ? latest : undefined)
@@ -97,7 +97,7 @@ export const makeCoordinator = Effect.fnUntraced(function* (
 
 export type Coordinator = Effect.Success<ReturnType<typeof makeCoordinator>>
 
-const takeTurn = Effect.fnUntraced(function* (
+const takeStep = Effect.fnUntraced(function* (
   store: OperationStore,
   operation: Operation,
   all: ReadonlyArray<Operation>,
@@ -120,8 +120,8 @@ const takeTurn = Effect.fnUntraced(function* (
     )
   if (start !== undefined && before?.report?.start === undefined)
     yield* record(operation, `waiting for ${start.name} to be started`)
-  const turn = { ...report, stepsLeft, awaitsOperator: start !== undefined }
-  return { node, report, tracking: track(tracking, turn, yield* monotonicMillis) }
+  const step = { ...report, stepsLeft, awaitsOperator: start !== undefined }
+  return { node, report, tracking: track(tracking, step, yield* monotonicMillis) }
 })
 
 const progressOf = Effect.fnUntraced(function* (

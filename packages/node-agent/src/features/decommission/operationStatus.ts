@@ -88,7 +88,7 @@ export const shareOperationStatus = Effect.gen(function* () {
   })
 })
 
-/** What the leader publishes. `latest` is the last turn that it took. */
+/** What the leader publishes. `latest` is the last step that it took. */
 export const statusOf = (
   all: ReadonlyArray<Operation>,
   latest: { readonly node: string; readonly tracking: Tracking; readonly report: PartReport | undefined } | undefined,
@@ -99,12 +99,12 @@ export const statusOf = (
   const decommissioned = all.filter(hasLeft).map(({ node }) => node)
   const operation = all.find(isUnderWay)
   if (operation === undefined) return { ...empty, decommissioned, findings: others }
-  const turn = latest?.node === operation.node ? latest : undefined
+  const step = latest?.node === operation.node ? latest : undefined
   const findings = applyRules([blocked, awaitsStart], {
     node: operation.node,
     command: commandOf(operation),
-    blockers: turn?.tracking.blockers ?? [],
-    newcomer: turn?.report?.start?.name
+    blockers: step?.tracking.blockers ?? [],
+    newcomer: step?.report?.start?.name
   }).concat(others)
   return { ...empty, leaving: operation.node, decommissioned, findings }
 }

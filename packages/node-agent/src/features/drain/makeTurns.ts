@@ -47,9 +47,9 @@ export const makeTurns = Effect.gen(function* () {
     "1 second"
   )
   // A leader that has just been elected needs a moment to read what is stored.
-  const patiently = Effect.retry(read, Schedule.upTo(Schedule.spaced("100 millis"), { duration: "2 seconds" }))
+  const readWithRetries = Effect.retry(read, Schedule.upTo(Schedule.spaced("100 millis"), { duration: "2 seconds" }))
   const whyNotNow: Turns["Service"]["whyNotNow"] = (names) =>
-    Effect.match(patiently, {
+    Effect.match(readWithRetries, {
       onSuccess: (turn) => {
         const node = firstIn(turn, names)
         return node === undefined

@@ -29,7 +29,7 @@ interface AgentContext {
  * quorum.
  */
 export const checkAgents = (
-  { gone: allGone, groups, sights: observations }: ClusterView,
+  { gone: allGone, groups, observations }: ClusterView,
   { isHosted, muted = [], noLeader, readings, retired = [], self }: AgentContext
 ): Checked => {
   const isWanted = (id: string | undefined) => id === undefined || !retired.includes(id)

@@ -40,7 +40,7 @@ export const groupProblems = Effect.fnUntraced(function* (engines: Parameters<ty
   const read = Effect.gen(function* () {
     const [view, reports] = yield* Effect.all([fresh, health.fresh], { concurrency: 2 })
     const { findings } = yield* diagnoseAgents(view, reports)
-    return { findings, asOf: yield* asOfObservations(view.sights) }
+    return { findings, asOf: yield* asOfObservations(view.observations) }
   })
   return {
     read: Effect.provideContext(read, services),
@@ -78,7 +78,7 @@ const watchGroups = Effect.fnUntraced(function* (
     // A cached observation cannot confirm a problem: the hint that ends the problem may be on its way.
     const view = yield* hasNewProblem ? observer.fresh : observer.known
     yield* onView(view)
-    yield* reportGroupMetrics(view.sights[0], view.groups)
+    yield* reportGroupMetrics(view.observations[0], view.groups)
     yield* recordLeaders(view)
     const before = faults
     faults = faultsIn(view)
@@ -94,7 +94,7 @@ const watchGroups = Effect.fnUntraced(function* (
 
 /** The groups by engine. `engines` are those beside this agent; the view's first observation is this agent's. */
 const groupsByEngine = (
-  { gone, groups, sights: [own] }: ClusterView,
+  { gone, groups, observations: [own] }: ClusterView,
   engines: ReadonlyArray<{ readonly name: string; readonly prefix: string; isHosted?(): boolean }>
 ): ReadonlyArray<GroupsSeen> => {
   const listed = new Set(own?.groups.map(({ group }) => group))

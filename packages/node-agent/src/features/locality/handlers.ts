@@ -67,5 +67,5 @@ const explainedBesideLeader = Effect.fnUntraced(function* (group: string) {
 /** Another agent that places leaders, if this one does not. */
 const placingAgent = Effect.gen(function* () {
   if ((yield* ownLocality) !== undefined || !(yield* mayForward)) return undefined
-  return (yield* (yield* Groups).observer.situation).sights.find(({ placesLeaders }) => placesLeaders)?.agent
+  return (yield* (yield* Groups).observer.situation).observations.find(({ placesLeaders }) => placesLeaders)?.agent
 })

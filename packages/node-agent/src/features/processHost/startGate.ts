@@ -12,13 +12,13 @@ type MayStart = (spec: ReplicaSpec | undefined) => boolean
 export type StartGate = Effect.Success<ReturnType<typeof makeStartGate>>
 
 /** A program that wraps this host may not pass `allowStarts` on. */
-const patience = "30 seconds"
+const gateTimeout = "30 seconds"
 
 export const makeStartGate = Effect.fnUntraced(function* ({ replicas }: HostConfig) {
   let rule: MayStart | undefined
   // Only the feature `replicas` adds that key.
   let isWaiting = "mode" in replicas
-  yield* Effect.forkScoped(Effect.map(Effect.sleep(patience), () => (isWaiting = false)))
+  yield* Effect.forkScoped(Effect.map(Effect.sleep(gateTimeout), () => (isWaiting = false)))
   const allows: MayStart = (spec) => rule?.(spec) ?? !isWaiting
   return { allows, open: (mayStart: MayStart) => void (rule = mayStart) }
 })

@@ -50,10 +50,12 @@ export const makeNatsClient = (options: NatsOptions, hooks: NatsHooks): Effect.E
     const ask: NatsClient["ask"] = (request, timeout, address = local) => {
       const { account, payload, subject } = encodeRequest(request)
       // The client's own deadline only tidies up after ours.
-      const patience = { timeout: Math.ceil(Duration.toMillis(timeout)) + 1000 }
+      const requestOptions = { timeout: Math.ceil(Duration.toMillis(timeout)) + 1000 }
       return note(hooks, request._tag, subject, address).pipe(
         Effect.andThen(
-          connections.use({ address, account }, timeout, (connection) => connection.request(subject, payload, patience))
+          connections.use({ address, account }, timeout, (connection) =>
+            connection.request(subject, payload, requestOptions)
+          )
         ),
         Effect.flatMap(({ data }) =>
           data.length > bytesMaxOf(request, options)

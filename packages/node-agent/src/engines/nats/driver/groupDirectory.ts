@@ -16,7 +16,7 @@ import { makeReadStatuses } from "./readStatuses.ts"
  * How long to wait for a new list if an old one exists, and then for the server to respond to a ping. Together they are
  * below the 3 s after which `combineGroups` gives up on an engine.
  */
-const listPatience = Duration.seconds(2)
+const listTimeout = Duration.seconds(2)
 const awakeTimeout = Duration.millis(500)
 
 /** `onListed` gets the names after each reading. */
@@ -38,7 +38,7 @@ export const makeGroupDirectory = Effect.fnUntraced(function* (
       groups: new Map(Array.from(old.groups.keys(), (name) => [name, undefined]))
     }),
     isAwake: Effect.isSuccess(driver.client.ping(driver.options.url, awakeTimeout)),
-    patience: listPatience
+    timeout: listTimeout
   })
   return {
     list: Effect.map(listing, ({ groups }) => [...groups.keys()]),
@@ -55,18 +55,18 @@ interface SlowList<A, E> {
   /** Whether the server responds at all. If it does not, an old list would hide the outage. */
   readonly isAwake: Effect.Effect<boolean>
   /** How long to wait for a new list when there is an old one. */
-  readonly patience: Duration.Input
+  readonly timeout: Duration.Input
 }
 
 /**
  * Runs one listing at a time, which concurrent callers share, and which continues if they give up. A caller that has
- * waited for `patience` gets the previous list, if there is one.
+ * waited for `timeout` gets the previous list, if there is one.
  */
 const makeCachedListing = <A, E>({
   aged,
   isAwake,
   list,
-  patience
+  timeout
 }: SlowList<A, E>): Effect.Effect<Effect.Effect<A, E>, never, Scope.Scope> =>
   Effect.map(Effect.scope, (scope) => {
     let last: A | undefined
@@ -77,7 +77,7 @@ const makeCachedListing = <A, E>({
         ? Effect.succeed(running)
         : Effect.tap(Effect.forkIn(listing, scope), (fiber) => Effect.sync(() => (running = fiber)))
     )
-    const old = Effect.sleep(patience).pipe(
+    const old = Effect.sleep(timeout).pipe(
       Effect.andThen(isAwake),
       Effect.flatMap((awake) => (awake && last !== undefined ? Effect.succeed(aged(last)) : Effect.never))
     )

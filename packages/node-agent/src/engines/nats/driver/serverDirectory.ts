@@ -29,11 +29,11 @@ export const makeServerDirectory = (
 ): ServerDirectory => {
   const addresses = new Map<string, string>()
   // Servers that answer at all do so at once; waiting longer for a hung one would cost the probes of all others.
-  const patience = Duration.divideUnsafe(options.probeTimeout, 3)
+  const attemptTimeout = Duration.divideUnsafe(options.probeTimeout, 3)
 
   const meet = (address: string) =>
     greet(address).pipe(
-      within(patience),
+      within(attemptTimeout),
       Effect.map(({ server_name }) => void addresses.set(server_name, address)),
       Effect.ignore
     )
@@ -60,7 +60,7 @@ export const makeServerDirectory = (
       urls,
       (url) =>
         greet(url).pipe(
-          within(patience),
+          within(attemptTimeout),
           Effect.match({ onSuccess: (info) => [[info.server_name, url] as const], onFailure: () => [] })
         ),
       { concurrency }

@@ -9,10 +9,10 @@ import { QuorumGroup } from "../api.ts"
 import { QuorumRecoveryReport, type QuorumRecoveryRequest } from "../responses.ts"
 
 /** The agent waits for the survivors' election. */
-const patience = Duration.seconds(60)
+const requestTimeout = Duration.seconds(60)
 
 const send = (payload: typeof QuorumRecoveryRequest.Type) =>
-  ask(QuorumGroup, ({ quorum }) => quorum.recover({ payload }), patience)
+  ask(QuorumGroup, ({ quorum }) => quorum.recover({ payload }), requestTimeout)
 
 const print = (report: typeof QuorumRecoveryReport.Type) =>
   printReport(QuorumRecoveryReport, report, () => report.sentences)

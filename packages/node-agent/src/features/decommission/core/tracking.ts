@@ -6,8 +6,8 @@ interface Blocker {
   readonly remedy: string
 }
 
-/** What one part said at its turn. */
-export interface Turn {
+/** What one part reported in one step. */
+export interface Step {
   /** Steps that remain in this part and all later ones. */
   readonly stepsLeft: number
   readonly blockers: ReadonlyArray<Blocker>
@@ -27,14 +27,14 @@ export interface Tracking {
   readonly waitsFor: string | undefined
   readonly etaMs: number | undefined
   readonly stepsLeft: number | undefined
-  /** How long to wait before the next turn. */
+  /** How long to wait before the next step. */
   readonly pauseMillis: number
   readonly pace: Pace | undefined
-  /** Since when every turn was blocked or sent the same change. */
+  /** Since when every step was blocked or sent the same change. */
   readonly stall: { readonly summary: string | undefined; readonly sinceMillis: number } | undefined
 }
 
-/** Before the first turn. */
+/** Before the first step. */
 export const untracked: Tracking = {
   changes: [],
   blockers: [],
@@ -50,47 +50,47 @@ export const untracked: Tracking = {
 const blockedAfterMillis = 3000
 const repeatingAfterMillis = 20_000
 
-/** Records a turn. A problem is reported as a blocker once it has lasted; until then the operation is waiting. */
-export const track = (before: Tracking, turn: Turn, nowMillis: number): Tracking => {
-  const { sent, stepsLeft } = turn
-  const stall = stallAfter(before.stall, turn, nowMillis)
-  const blockers = lastingBlockers(turn, nowMillis - (stall?.sinceMillis ?? nowMillis))
-  const needsOperator = turn.awaitsOperator || blockers.length > 0
+/** Records a step. A problem is reported as a blocker once it has lasted; until then the operation is waiting. */
+export const track = (before: Tracking, step: Step, nowMillis: number): Tracking => {
+  const { sent, stepsLeft } = step
+  const stall = stallAfter(before.stall, step, nowMillis)
+  const blockers = lastingBlockers(step, nowMillis - (stall?.sinceMillis ?? nowMillis))
+  const needsOperator = step.awaitsOperator || blockers.length > 0
   const pace = needsOperator ? undefined : notePace(before.pace, stepsLeft, nowMillis)
   const isNew = sent?.outcome === "Accepted" && before.changes.at(-1) !== sent.summary
   return {
     changes: isNew ? [...before.changes, sent.summary].slice(-100) : before.changes,
     blockers,
-    waitsFor: waitOf(turn),
-    etaMs: turn.blockers.length > 0 ? undefined : (turn.etaMs ?? (pace && etaMillis(pace, nowMillis))),
+    waitsFor: waitOf(step),
+    etaMs: step.blockers.length > 0 ? undefined : (step.etaMs ?? (pace && etaMillis(pace, nowMillis))),
     stepsLeft,
-    pauseMillis: pauseAfter(turn, { isNew, isBlocked: blockers.length > 0 }),
+    pauseMillis: pauseAfter(step, { isNew, isBlocked: blockers.length > 0 }),
     pace,
     stall
   }
 }
 
-const stallAfter = (stall: Tracking["stall"], { blockers, sent }: Turn, nowMillis: number): Tracking["stall"] => {
+const stallAfter = (stall: Tracking["stall"], { blockers, sent }: Step, nowMillis: number): Tracking["stall"] => {
   if (sent === undefined && blockers.length === 0) return undefined
   return stall !== undefined && stall.summary === sent?.summary
     ? stall
     : { summary: sent?.summary, sinceMillis: nowMillis }
 }
 
-const lastingBlockers = ({ blockers, sent }: Turn, stalledMillis: number): ReadonlyArray<Blocker> => {
+const lastingBlockers = ({ blockers, sent }: Step, stalledMillis: number): ReadonlyArray<Blocker> => {
   if (sent === undefined) return stalledMillis >= blockedAfterMillis ? blockers : []
   if (sent.outcome !== "Refused" && stalledMillis < repeatingAfterMillis) return []
   const problem = `cannot ${sent.summary}: ${sent.detail ?? "the engine accepts it, and nothing changes"}`
   return [{ problem, remedy: "the agents keep trying; fix the cause, or cancel with --cancel" }]
 }
 
-const waitOf = ({ blockers: [blocker], sent, waitsFor }: Turn): string | undefined => {
+const waitOf = ({ blockers: [blocker], sent, waitsFor }: Step): string | undefined => {
   if (sent !== undefined) return `"${sent.summary}" to take effect`
   return blocker === undefined ? waitsFor : `this to pass: ${blocker.problem}`
 }
 
 const pauseAfter = (
-  { sent }: Turn,
+  { sent }: Step,
   { isBlocked, isNew }: { readonly isBlocked: boolean; readonly isNew: boolean }
 ): number => {
   if (isBlocked) return sent === undefined ? 1000 : 5000

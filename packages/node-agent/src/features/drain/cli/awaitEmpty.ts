@@ -11,7 +11,7 @@ import type { Workload, NodeDrainReport } from "../responses.ts"
 const pauseMillis = (pollMillis: number): number => Math.min(5000, Math.max(500, 4 * pollMillis))
 
 /** An obstacle that lasts this long without any progress is unlikely to pass by itself; a failover takes less. */
-const patienceMillis = 20_000
+const stallTimeoutMillis = 20_000
 
 /**
  * Polls until the node is empty, everything that is left needs an operator, or `read` fails. Says what it waits for,
@@ -26,7 +26,7 @@ export const awaitEmpty = Effect.fnUntraced(function* <E, R>(read: Effect.Effect
     const { draining, etaMs, holds, member } = report
     const nowMillis = yield* monotonicMillis
     if (JSON.stringify(holds) !== blocked.holds) blocked = { holds: JSON.stringify(holds), sinceMillis: nowMillis }
-    const isOverdue = nowMillis - blocked.sinceMillis >= patienceMillis
+    const isOverdue = nowMillis - blocked.sinceMillis >= stallTimeoutMillis
     if (
       draining &&
       holds.every(({ stays, waitsFor }) => stays !== undefined || (isOverdue && waitsFor !== undefined))

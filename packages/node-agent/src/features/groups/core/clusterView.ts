@@ -25,9 +25,9 @@ export interface GoneAgent {
 /** The groups and the agents beside them. */
 export interface ClusterView {
   /** What each live agent sees. */
-  readonly sights: ReadonlyArray<AgentObservation>
+  readonly observations: ReadonlyArray<AgentObservation>
   readonly groups: ReadonlyArray<GroupView>
   readonly gone: ReadonlyArray<GoneAgent>
-  /** Why live agents are missing from `sights`, by agent. */
+  /** Why live agents are missing from `observations`, by agent. */
   readonly unread?: ReadonlyMap<string, string>
 }

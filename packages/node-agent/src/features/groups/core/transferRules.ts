@@ -4,10 +4,10 @@ import type { LeaderCause, LeaderChange } from "../history/LeaderChange.ts"
 import type { ClusterView } from "./clusterView.ts"
 
 /** Whether the name is that of a live agent that has not yet said which replica is its own, as just after a start. */
-export const isUnheard = ({ groups, sights }: ClusterView, name: string, state: string | undefined): boolean =>
+export const isUnheard = ({ groups, observations }: ClusterView, name: string, state: string | undefined): boolean =>
   (state === "alive" || state === "suspect") &&
   !groups.some(({ replicas }) => replicas.some(({ id }) => id === name)) &&
-  sights.every(({ agent }) => agent !== name)
+  observations.every(({ agent }) => agent !== name)
 
 export interface TransferRoute {
   /** The replica beside this agent. */
@@ -22,11 +22,11 @@ export interface TransferRoute {
 }
 
 /** The local engine node is asked first if it can be: it knows of a new leader before the agents have told each other. */
-export const routeTransfer = ({ groups, sights }: ClusterView, group: string, self: string): TransferRoute => {
+export const routeTransfer = ({ groups, observations }: ClusterView, group: string, self: string): TransferRoute => {
   const view = groups.find((known) => known.group === group)
   const from = view?.replicas.find(({ agents }) => agents.includes(self))?.id
   const isLedElsewhere = view?.leader !== undefined && view.leader !== from
-  const own = sights.find(({ agent }) => agent === self)
+  const own = observations.find(({ agent }) => agent === self)
   const hasFailed = (own?.trouble ?? own?.groups.find((known) => known.group === group)?.trouble) !== undefined
   return { from, isLedElsewhere, skipsEngine: isLedElsewhere && hasFailed }
 }

@@ -9,10 +9,14 @@ import type { ClusterView } from "./clusterView.ts"
  */
 export const unreadGroups = (view: ClusterView, node: string, isAlive: boolean): ReadonlyArray<Workload> => {
   const unread = { kind: "groups", name: "unread" }
-  const beside = view.sights.filter(({ agent, groups }) => agent === node || groups.some(({ self }) => self === node))
+  const beside = view.observations.filter(
+    ({ agent, groups }) => agent === node || groups.some(({ self }) => self === node)
+  )
   // Without an agent beside the node, only the other agents' lists show what it leads.
   const isReplica = view.groups.some(({ replicas }) => replicas.some(({ id }) => id === node))
-  const cut = (beside.length === 0 && isReplica ? view.sights : beside).find(({ unlisted }) => unlisted !== undefined)
+  const cut = (beside.length === 0 && isReplica ? view.observations : beside).find(
+    ({ unlisted }) => unlisted !== undefined
+  )
   if (cut !== undefined) return [{ ...unread, stays: `${node} may lead further groups, because ${cut.unlisted}` }]
   const failure = beside.length === 0 && isAlive && view.groups.length > 0 ? view.unread?.get(node) : undefined
   const led = new Set(view.groups.filter(({ leader }) => leader !== undefined).map(({ group }) => group))

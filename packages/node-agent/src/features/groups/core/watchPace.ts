@@ -105,10 +105,10 @@ export const isBlank = ({ groups, outsiders, placesLeaders, trouble }: AgentObse
   groups.length === 0 && !placesLeaders && trouble === undefined && outsiders === undefined
 
 /** What the engine's findings depend on, as text to compare. Another leader is no news here; a missing one is. */
-export const faultsIn = ({ groups, sights }: ClusterView): string =>
+export const faultsIn = ({ groups, observations }: ClusterView): string =>
   JSON.stringify([
-    sights.filter(hasProblem).map(({ agent }) => agent),
-    sights[0]?.groups.flatMap(({ alarms, group }) => (alarms === undefined ? [] : [group, alarms])),
+    observations.filter(hasProblem).map(({ agent }) => agent),
+    observations[0]?.groups.flatMap(({ alarms, group }) => (alarms === undefined ? [] : [group, alarms])),
     groups.filter(({ leader }) => leader === undefined).map(({ group }) => group),
     [...new Set(groups.flatMap(({ replicas }) => replicas.map(({ answers, id }) => `${id} ${answers}`)))]
   ])

@@ -19,7 +19,7 @@ const decode = Schema.decodeUnknownEffect(Content)
 const encode = Schema.encodeEffect(Content)
 
 /** Delays the write after a change, so that it does not compete with the election's own writes. */
-const patience = Duration.seconds(1)
+const writeDelay = Duration.seconds(1)
 
 /** Where the history survives a stop of all agents. */
 export interface HistoryFile {
@@ -64,7 +64,7 @@ export const openHistoryFile = Effect.fnUntraced(function* (path: string) {
   })
   yield* Effect.addFinalizer(() => writePending)
   yield* Effect.forkScoped(
-    Effect.forever(Effect.andThen(Effect.andThen(Queue.take(changed), Effect.sleep(patience)), writePending))
+    Effect.forever(Effect.andThen(Effect.andThen(Queue.take(changed), Effect.sleep(writeDelay)), writePending))
   )
   return {
     // A clock that was set back dates nothing into the future.

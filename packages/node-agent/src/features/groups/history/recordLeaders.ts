@@ -39,11 +39,11 @@ export const groupLeaderRecorder = Effect.gen(function* () {
   const { history, observer } = yield* Groups
   let before = leadersOf([])
   let agentsHeard = 0
-  return Effect.fnUntraced(function* ({ groups, sights }: ClusterView) {
+  return Effect.fnUntraced(function* ({ groups, observations }: ClusterView) {
     // An agent that has just met others learns what it missed; else all would forget when they are restarted one after the other.
-    if (sights.length > agentsHeard) before = new Map([...lastLeaders(yield* history.all), ...before])
+    if (observations.length > agentsHeard) before = new Map([...lastLeaders(yield* history.all), ...before])
     const isFirst = agentsHeard === 0
-    agentsHeard = sights.length
+    agentsHeard = observations.length
     // Causes cost a question to every agent, so they are looked up only for a change.
     const hasChanged = leaderChanges(before, groups, []).length > 0
     const changes = hasChanged ? leaderChanges(before, groups, yield* observer.handOvers) : []

@@ -31,7 +31,7 @@ export interface GroupObserver {
    */
   readonly situation: Effect.Effect<ClusterView>
   /** Like `situation`, but reads the local engine node again. For a caller that has just seen it fail. */
-  readonly lookAgain: Effect.Effect<ClusterView>
+  readonly readAgain: Effect.Effect<ClusterView>
   /** The agent that decides about what the replica beside this one leads; another one only where several sit beside it. */
   decidingAgent(status: GroupStatus): Effect.Effect<string>
   /**
@@ -122,15 +122,15 @@ export const makeGroupObserver = Effect.fnUntraced(function* (options: GroupObse
     others: Effect.Effect<ReadonlyArray<AgentObservation>>
   ) {
     const [first, rest, away] = yield* Effect.all([ours, others, gone], { concurrency: "unbounded" })
-    const sights = [first, ...rest]
+    const observations = [first, ...rest]
     const members = yield* membership.members
     const unheard = [...refusingAgents(members, refusals), ...silentAgents(members, rest, places)]
-    const told = healthsIn(sights)
-    const asTold = viewGroups(sights, told)
-    const found = yield* askUnknown({ calls, groups }, sights, asTold)
+    const told = healthsIn(observations)
+    const asTold = viewGroups(observations, told)
+    const found = yield* askUnknown({ calls, groups }, observations, asTold)
     return {
-      sights,
-      groups: found.length === 0 ? asTold : viewGroups(sights, new Map([...found, ...told])),
+      observations,
+      groups: found.length === 0 ? asTold : viewGroups(observations, new Map([...found, ...told])),
       gone: [...away, ...unheard],
       unread: failures()
     }
@@ -142,7 +142,7 @@ export const makeGroupObserver = Effect.fnUntraced(function* (options: GroupObse
   return {
     situation: views.situation,
     layout: views.layout,
-    lookAgain: Effect.andThen(forget, views.situation),
+    readAgain: Effect.andThen(forget, views.situation),
     forget,
     noteUserRequest: views.noteUserRequest,
     fresh: clusterViewWith(own(freshMillis), fresh),

@@ -24,7 +24,7 @@ export const othersAnswers = Effect.fnUntraced(function* <A>(question: {
   const config = yield* CurrentConfig
   const { via } = yield* Caller
   if (via !== undefined) return { answers: [] } satisfies OthersAnswers<A>
-  const others = (yield* (yield* Groups).observer.situation).sights
+  const others = (yield* (yield* Groups).observer.situation).observations
     .filter(({ agent, groups }) => agent !== config.node.id && groups.length > 0)
     .map(({ agent }) => agent)
   if (others.length === 0) return { answers: [] } satisfies OthersAnswers<A>

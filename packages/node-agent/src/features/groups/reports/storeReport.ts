@@ -21,7 +21,7 @@ import type { HistoryReport, StoreReplica, StoreReport } from "../responses.ts"
 export const storeReport = Effect.gen(function* () {
   const { members, self } = yield* Membership
   const { observer, replicaAges, storeFields } = yield* Groups
-  const [{ groups, sights }, reports, fields] = yield* Effect.all(
+  const [{ groups, observations }, reports, fields] = yield* Effect.all(
     [
       observer.situation,
       (yield* EngineHealth).fresh,
@@ -29,12 +29,16 @@ export const storeReport = Effect.gen(function* () {
     ],
     { concurrency: "unbounded" }
   )
-  if (reports.length === 0 && Object.keys(fields).length === 0 && sights.every(({ trouble }) => trouble === undefined))
+  if (
+    reports.length === 0 &&
+    Object.keys(fields).length === 0 &&
+    observations.every(({ trouble }) => trouble === undefined)
+  )
     return yield* new NotThere({ detail: "no agent manages an engine; set backend.kind" })
   const draining = yield* (yield* Overrides).drainingNodes
   const nodesOf = nodesOfReplica(yield* members)
   const drains = (replica: ReplicaView) => nodesOf(replica).some((node) => draining.has(node))
-  const agents = sights.filter((one) => one.groups.length > 0).map(({ agent }) => agent)
+  const agents = observations.filter((one) => one.groups.length > 0).map(({ agent }) => agent)
   const ages = yield* (yield* Ref.get(replicaAges))?.(agents) ?? Effect.undefined
   const ageOf = (group: string, replica: ReplicaView) =>
     Math.min(...replica.agents.map((agent) => ages?.get(agent)?.get(group) ?? Infinity))
@@ -42,7 +46,7 @@ export const storeReport = Effect.gen(function* () {
   return {
     schema: "store/v1",
     node: self,
-    asOf: yield* asOfObservations(sights),
+    asOf: yield* asOfObservations(observations),
     groups: groups.map((view) => storeGroupReport(view, drains, ageOf)),
     members: reports.flatMap(({ reading }) => reading.members),
     ...(replication.length > 0 && { replication }),

@@ -20,10 +20,10 @@ interface Decided {
  * not answer, or has no agent beside it, keeps what it leads and gets nothing.
  */
 export const leaderReading = (
-  { groups, sights }: ClusterView,
+  { groups, observations }: ClusterView,
   { before, drained, kept, resting }: { readonly before: LogEnds; readonly resting?: ReadonlySet<string> } & Decided
 ): { readonly reading: LeaderReading; readonly ends: LogEnds } => {
-  const ends = logEnds(sights)
+  const ends = logEnds(observations)
   const conditions = new Map<string, LeaderReading["nodes"][number]["condition"]>()
   for (const { agents, answers, id } of groups.flatMap(({ replicas }) => replicas)) {
     const isDrained = [id, ...agents].some((name) => drained.has(name))
@@ -54,7 +54,7 @@ export const leaderReading = (
   }
 }
 
-const logEnds = (observations: ClusterView["sights"]): LogEnds =>
+const logEnds = (observations: ClusterView["observations"]): LogEnds =>
   new Map(
     observations.flatMap(({ groups, seenAtMillis }) =>
       groups.flatMap(({ applied, group, leader, self, trouble }) =>

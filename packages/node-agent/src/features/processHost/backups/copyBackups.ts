@@ -25,10 +25,10 @@ export const copyBackups = Effect.fnUntraced(function* (
   const failuresOf = ({ path }: BackupFile) => failures.get(path) ?? 0
   const failuresInAll = () => [...failures.values()].reduce((sum, count) => sum + count, 0)
   const tooSlow = Effect.fnUntraced(function* ({ every }: BackupKeys) {
-    const patience = Duration.clamp(every, { minimum: Duration.seconds(30), maximum: Duration.hours(1) })
-    yield* Effect.sleep(patience)
-    problem = `it takes more than ${formatDuration(patience)}`
-    yield* Effect.sleep(Duration.subtract(Duration.max(every, Duration.hours(1)), patience))
+    const slowAfter = Duration.clamp(every, { minimum: Duration.seconds(30), maximum: Duration.hours(1) })
+    yield* Effect.sleep(slowAfter)
+    problem = `it takes more than ${formatDuration(slowAfter)}`
+    yield* Effect.sleep(Duration.subtract(Duration.max(every, Duration.hours(1)), slowAfter))
     return yield* Effect.fail({ why: "it timed out", output: "" })
   })
   const copyNext = Effect.gen(function* () {

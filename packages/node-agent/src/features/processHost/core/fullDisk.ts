@@ -65,7 +65,7 @@ const turnMillisMax = 30_000
  * A replica that takes a third of its disk never has twice its size free. After this long, a tenth of the disk is
  * enough.
  */
-const patienceMillis = 300_000
+const fullRoomTimeoutMillis = 300_000
 
 /** Lets at most one replica start. `isStarting` is true while the one before it is still opening its data. */
 export const afterPollWithRoom = (before: FullDisk, space: Space, isStarting: boolean, now: number): FullDisk => {
@@ -75,7 +75,7 @@ export const afterPollWithRoom = (before: FullDisk, space: Space, isStarting: bo
   const isBusy = isStarting && now - (started?.at ?? -Infinity) < turnMillisMax
   if (next === undefined || isBusy || now - lastFullAt < pauseMillis) return state
   const [key, bytes] = next
-  const needed = now - lastFullAt < patienceMillis ? bytes : Math.min(bytes, space.totalBytes / 10)
+  const needed = now - lastFullAt < fullRoomTimeoutMillis ? bytes : Math.min(bytes, space.totalBytes / 10)
   if (space.freeBytes < needed) return state
   return {
     ...state,

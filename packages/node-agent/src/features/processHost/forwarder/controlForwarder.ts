@@ -26,7 +26,7 @@ const States = Schema.fromJsonString(
 )
 
 /** Ten seconds, in steps, so that a pause of the agent itself does not count. */
-const patience = Effect.repeat(Effect.sleep("1 second"), { times: 9 })
+const untilTimeout = Effect.repeat(Effect.sleep("1 second"), { times: 9 })
 
 /** Calls of `send` must not overlap. The forwarder goes on when the scope closes. */
 export const controlForwarder = Effect.fnUntraced(function* (directory: string) {
@@ -49,7 +49,7 @@ export const controlForwarder = Effect.fnUntraced(function* (directory: string) 
       socket.write(`${JSON.stringify(routes)}\n`)
       const line = yield* Effect.raceFirst(
         tryTo("reach the forwarder", () => lines.next()),
-        Effect.as(patience, undefined)
+        Effect.as(untilTimeout, undefined)
       )
       if (line === undefined)
         return yield* Effect.andThen(kill, Effect.fail(new Failed({ message: "the forwarder did not respond" })))

@@ -14,7 +14,7 @@ import type { ReplicaRequest } from "../model/coordinatorCalls.ts"
 import { emptyRefusal } from "../model/core/unfitBackup.ts"
 import type { GroupChange, GroupChangeReport } from "../model/responses.ts"
 import { type LoginFlags, prepareUpload } from "./backupFile/upload.ts"
-import { changePatience, pollRecord, printChange, untilServing } from "./groups.ts"
+import { changeTimeout, pollRecord, printChange, untilServing } from "./groups.ts"
 
 interface Consent {
   readonly group: string
@@ -62,7 +62,7 @@ const recorded = ({ group }: Consent) => `recorded; coterie why replicas ${group
 
 export const remove = ({ purge, ...params }: Consent & { readonly purge: boolean }) =>
   confirmChange(params, (how) =>
-    ask(GroupListApi, ({ groupList }) => groupList.delete({ params, payload: { ...how, purge } }), changePatience)
+    ask(GroupListApi, ({ groupList }) => groupList.delete({ params, payload: { ...how, purge } }), changeTimeout)
   )
 
 /** Without a node, it only names a survivor. */
@@ -70,11 +70,7 @@ export const recover = ({ again, node: from, ...params }: Consent & Pick<Replica
   confirmChange(
     { ...params, dryRun: params.dryRun || from === undefined },
     (how) =>
-      ask(
-        ReplicasApi,
-        ({ replicas }) => replicas.recover({ params, payload: { ...how, from, again } }),
-        changePatience
-      ),
+      ask(ReplicasApi, ({ replicas }) => replicas.recover({ params, payload: { ...how, from, again } }), changeTimeout),
     [recorded(params)],
     untilServing
   )
@@ -94,13 +90,13 @@ export const restore = Effect.fnUntraced(function* (flags: RestoreFlags) {
   const { sentences, withBackup, withHeaders } = yield* prepareUpload(from, flags)
   if (saysEmpty(sentences))
     return yield* refusedError([...sentences.filter((one) => !saysEmpty([one])), emptyRefusal].join("\n"))
-  const send = ({ dryRun, id }: Pick<ReplicaRequest, "dryRun" | "id">, patience: Duration.Duration) => {
+  const send = ({ dryRun, id }: Pick<ReplicaRequest, "dryRun" | "id">, timeout: Duration.Duration) => {
     const query = { again, votersGone, ...(dryRun === true ? { dryRun } : { id }) }
     return backup === undefined
-      ? ask(GroupBackupApi, ({ groupBackups }) => groupBackups.replace({ params, query }), patience)
-      : ask(GroupListApi, ({ groupList }) => groupList.restore({ params, payload: { ...query, backup } }), patience)
+      ? ask(GroupBackupApi, ({ groupBackups }) => groupBackups.replace({ params, query }), timeout)
+      : ask(GroupListApi, ({ groupList }) => groupList.restore({ params, payload: { ...query, backup } }), timeout)
   }
-  const preview = Effect.map(withHeaders(send({ dryRun: true }, changePatience)), (report) => ({
+  const preview = Effect.map(withHeaders(send({ dryRun: true }, changeTimeout)), (report) => ({
     ...report,
     sentences: [...report.sentences, ...sentences]
   }))
@@ -113,7 +109,7 @@ export const restore = Effect.fnUntraced(function* (flags: RestoreFlags) {
 }, Effect.scoped)
 
 const sendDiscard = (group: string, node: string, how: Pick<ReplicaRequest, "dryRun" | "id" | "replica">) =>
-  ask(ReplicasApi, ({ replicas }) => replicas.discard({ params: { group }, payload: { ...how, node } }), changePatience)
+  ask(ReplicasApi, ({ replicas }) => replicas.discard({ params: { group }, payload: { ...how, node } }), changeTimeout)
 
 export const discard = Effect.fnUntraced(function* ({
   node,

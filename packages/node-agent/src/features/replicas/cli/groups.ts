@@ -49,7 +49,7 @@ export const create = Effect.fnUntraced(function* ({
     return yield* usageError("--username and --password-file name an account in a backup, so they need --from")
   const params = { group }
   const report = yield* from === undefined
-    ? ask(GroupListApi, ({ groupList }) => groupList.create({ params, payload }), changePatience)
+    ? ask(GroupListApi, ({ groupList }) => groupList.create({ params, payload }), changeTimeout)
     : upload(from, group, payload, { passwordFile, username })
   if (detach) return yield* printChange(report, report.sentences)
   yield* note(report.sentences.join("\n"))
@@ -67,14 +67,14 @@ const upload = Effect.fnUntraced(function* (
   login: LoginFlags
 ) {
   const { sentences, withBackup } = yield* prepareUpload(path, login)
-  const send = (query: { readonly dryRun?: "true" }, patience: Duration.Duration) =>
+  const send = (query: { readonly dryRun?: "true" }, timeout: Duration.Duration) =>
     ask(
       GroupBackupApi,
       ({ groupBackups }) => groupBackups.restore({ params: { group }, query: { ...wanted, ...query } }),
-      patience
+      timeout
     )
   // A refusal should not have to wait for the whole file.
-  yield* send({ dryRun: "true" }, changePatience)
+  yield* send({ dryRun: "true" }, changeTimeout)
   yield* note(sentences.join("\n"))
   return yield* withBackup(send({}, Duration.infinity))
 }, Effect.scoped)
@@ -191,7 +191,7 @@ export const set = Effect.fnUntraced(function* ({
   const report = yield* ask(
     GroupListApi,
     ({ groupList }) => groupList.set({ params: { group }, payload }),
-    changePatience
+    changeTimeout
   )
   if (payload.port !== undefined)
     yield* note("clients of an earlier port are cut off until you give them the new address")
@@ -238,7 +238,7 @@ export const clearMark = Effect.fnUntraced(function* ({ group, node }: Record<"g
   const report = yield* ask(
     ReplicasApi,
     ({ replicas }) => replicas.clearMark({ params: { group }, payload: { node } }),
-    changePatience
+    changeTimeout
   )
   yield* printChange(report, report.sentences)
 })
@@ -305,7 +305,7 @@ export const endpoints = Effect.fnUntraced(function* (group: string) {
 })
 
 /** The coordinator may read the group and inspect its data first. */
-export const changePatience = Duration.seconds(50)
+export const changeTimeout = Duration.seconds(50)
 
 export const printChange = (report: typeof GroupChangeReport.Type, lines: ReadonlyArray<string>) =>
   printReport(GroupChangeReport, report, () => lines)

@@ -44,7 +44,7 @@ export const makeInspector = Effect.fnUntraced(function* (node: LocalNode, calls
   const suspectsIn = (reading: EngineReading, group: string) =>
     corruptIn(reading).filter((name) => !markOf(marks.current(), { group, name }))
   /** A failing statement reaches the followers after the leader, and the same goes for a fault that all copies share. */
-  const needsSecondLook = (reading: EngineReading, group: string) =>
+  const needsSecondPoll = (reading: EngineReading, group: string) =>
     suspectsIn(reading, group).length > 0 ||
     (reading.findings.some(({ evidence }) => evidence?.kind === "failedWrites") &&
       findingChanges(reading, group, marks.current()).some(
@@ -67,7 +67,7 @@ export const makeInspector = Effect.fnUntraced(function* (node: LocalNode, calls
       const first = yield* read(group)
       if (!observed().some((one) => one.group === group && one.spec !== undefined)) return first
       yield* fetchReports(first)
-      const last = needsSecondLook(first, group) ? yield* Effect.delay(read(group), "3 seconds") : first
+      const last = needsSecondPoll(first, group) ? yield* Effect.delay(read(group), "3 seconds") : first
       for (const name of suspectsIn(last, group))
         if (corruptIn(first).includes(name)) yield* mark({ group, name, reason: "its database file is corrupt" }, last)
       yield* storeFindings(node, last, group)

@@ -47,7 +47,7 @@ const endedCall = PeerCall.make({
   replyBytesMax: 262_144
 })
 
-const bootPatience = "10 seconds"
+const bootTimeout = "10 seconds"
 
 /** A dead agent is asked after 1, 2, 4 and 8 rounds, and then in every eighth. */
 const isRetryDue = (rounds: number): boolean => rounds <= 2 || rounds === 4 || rounds % 8 === 0
@@ -93,7 +93,7 @@ export const fenceEnded = Effect.fnUntraced(function* (node: LocalNode, local: L
     until: (hasAll) => hasAll,
     schedule: Schedule.spaced("250 millis")
   }).pipe(
-    Effect.timeoutOption(bootPatience),
+    Effect.timeoutOption(bootTimeout),
     Effect.map(() => host.allowStarts((spec) => !isFenced({ spec }, ended.ends))),
     Effect.andThen(Effect.repeat(askUnheard([]), Schedule.spaced("1 second"))),
     Effect.forkScoped

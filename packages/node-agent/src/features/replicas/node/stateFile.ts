@@ -23,7 +23,7 @@ export const readState = <A>(path: string, schema: Schema.Codec<A>, empty: A, lo
   )
 
 /** In steps, so that a stall of the agent itself does not count. */
-const patience = Effect.repeat(Effect.sleep("1 second"), { times: 29 })
+const untilTimeout = Effect.repeat(Effect.sleep("1 second"), { times: 29 })
 
 /**
  * Returns the function that replaces the file. Calls must not overlap. On a hung disk they fail, so that the node keeps
@@ -43,5 +43,5 @@ export const stateWriter = (path: string) => {
       catch: (cause) => failureFrom(cause, () => `cannot write ${path}: ${String(cause)}`)
     })
   return (content: object) =>
-    Effect.suspend(() => (isWriting ? hung : Effect.raceFirst(write(content), Effect.andThen(patience, hung))))
+    Effect.suspend(() => (isWriting ? hung : Effect.raceFirst(write(content), Effect.andThen(untilTimeout, hung))))
 }

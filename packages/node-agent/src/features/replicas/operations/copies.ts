@@ -42,7 +42,7 @@ import { holdersOf } from "../state/core/tombstones.ts"
 import { bootstrapCommand } from "./create.ts"
 
 /** Less than the timeout of the call. Longer work goes on without its caller. */
-export const patience = "25 seconds"
+export const replyTimeout = "25 seconds"
 
 export interface Copy {
   readonly command: BootstrapCommand

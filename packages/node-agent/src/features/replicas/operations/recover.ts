@@ -29,7 +29,7 @@ import type { Registry } from "../registry/Registry.ts"
 import { runsProfile } from "../scheduler/core/filters.ts"
 import type { CoordinatedGroup, GroupSnapshot } from "../state/core/groupStatus.ts"
 import { acceptRecovery } from "./acceptRecovery.ts"
-import { checkPhase, committing, type Copy, patience, planCopy, settleCopy, unsettled } from "./copies.ts"
+import { checkPhase, committing, type Copy, replyTimeout, planCopy, settleCopy, unsettled } from "./copies.ts"
 import { recoverFrom } from "./core/commandLines.ts"
 import { mayHaveBeenSource } from "./core/earlierRecoveries.ts"
 import { bootstrapOn } from "./create.ts"
@@ -95,7 +95,7 @@ const recoverFromCopy = Effect.fnUntraced(function* (
     Effect.tap(announce(`${group}: ${by} recovered it from ${node}`)),
     Effect.tapError(({ message }) => announce(`${group}: ${message}`))
   )
-  const warnings = yield* Effect.timeoutOption(Fiber.join(yield* registry.track(command, recovery)), patience)
+  const warnings = yield* Effect.timeoutOption(Fiber.join(yield* registry.track(command, recovery)), replyTimeout)
   const outcome = Option.getOrElse(warnings, () => [`${node} is still copying the data of ${name}`])
   return { ...change, id, isDone: Option.isSome(warnings), sentences: [...sentences, ...outcome] }
 })

@@ -16,7 +16,7 @@ import type { Registry } from "../registry/Registry.ts"
 import { runsProfile } from "../scheduler/core/filters.ts"
 import { responds } from "../state/core/ClusterState.ts"
 import type { GroupSnapshot } from "../state/core/groupStatus.ts"
-import { checkPhase, committing, type Copy, patience, planCopy, settleCopy, unsettled } from "./copies.ts"
+import { checkPhase, committing, type Copy, replyTimeout, planCopy, settleCopy, unsettled } from "./copies.ts"
 import { replicasToStop, whyStillServing } from "./core/oldVoters.ts"
 import { checkId, registryFor, tokenToAct } from "./preconditions.ts"
 
@@ -42,7 +42,7 @@ export const restoreGroup = Effect.fnUntraced(function* (request: RestoreRequest
     Effect.tap((warnings) => announce([`${group}: ${by} restored it from ${source}`, ...warnings].join("; "))),
     Effect.tapError(({ message }) => announce(`${group}: ${message}`))
   )
-  const warnings = yield* Effect.timeoutOption(Fiber.join(yield* registry.track(copy.command, restore)), patience)
+  const warnings = yield* Effect.timeoutOption(Fiber.join(yield* registry.track(copy.command, restore)), replyTimeout)
   const outcome = Option.getOrElse(warnings, () => [`${node} is still restoring the backup`])
   return {
     group,

@@ -35,7 +35,7 @@ export interface GroupTools {
 
 export interface RegistryKeeper extends Registry {
   /**
-   * Runs the start of a first replica beyond its caller's patience. The group takes no step meanwhile, and `show`
+   * Runs the start of a first replica beyond its caller's timeout. The group takes no step meanwhile, and `show`
    * reports a failure.
    */
   track<A, E extends Error, R>(

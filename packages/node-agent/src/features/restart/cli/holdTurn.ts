@@ -10,16 +10,16 @@ import { describeWorkloads } from "../../drain/cli/awaitEmpty.ts"
 import { drainsOf } from "../core/progress.ts"
 import type { Renewal, RestartProgress } from "../responses.ts"
 import { askRestart } from "./askAgents.ts"
-import { NotYet, patiently } from "./waiting.ts"
+import { NotYet, retryWithin } from "./waiting.ts"
 
 const renewInterval = Duration.seconds(5)
 
 /** Takes the turn until the scope closes. Returns where the restart stands, and how to store its progress. */
-export const holdTurn = Effect.fnUntraced(function* (nodes: ReadonlyArray<string>, patience: Duration.Duration) {
+export const holdTurn = Effect.fnUntraced(function* (nodes: ReadonlyArray<string>, timeout: Duration.Duration) {
   const runner = randomUUID()
   const renew = (renewal: Omit<Renewal, "runner">) =>
     askRestart((routes) => routes.renew({ payload: { runner, ...renewal } }))
-  const progress = yield* claim(runner, nodes, patience)
+  const progress = yield* claim(runner, nodes, timeout)
   const giveUp = renew({ stops: true }).pipe(
     Effect.timeout("5 seconds"),
     Effect.catch(() => note("the agents do not answer; they end this restart's drain after 20 s"))
@@ -29,7 +29,7 @@ export const holdTurn = Effect.fnUntraced(function* (nodes: ReadonlyArray<string
   yield* Effect.forkScoped(Effect.forever(Effect.delay(Effect.ignore(renew({})), renewInterval)))
   const drained = new Set<string>()
   const save = Effect.fnUntraced(function* (next: RestartProgress, limit: Duration.Duration) {
-    const { unfinished } = yield* patiently(limit, renew({ progress: next }))
+    const { unfinished } = yield* retryWithin(limit, renew({ progress: next }))
     for (const agent of unfinished === undefined ? [] : drainsOf(unfinished)) {
       if (!drained.has(agent)) yield* awaitDrain(agent, limit)
       drained.add(agent)
@@ -50,8 +50,8 @@ const claim = Effect.fnUntraced(function* (runner: string, nodes: ReadonlyArray<
     lastSilentMs = silentMs
     return yield* new NotYet({ reason: `${by} is restarting nodes, unless that command was killed` })
   })
-  yield* patiently(limit, isDecided)
-  const { unfinished } = yield* patiently(
+  yield* retryWithin(limit, isDecided)
+  const { unfinished } = yield* retryWithin(
     limit,
     askRestart((routes) => routes.claim({ payload: { runner, nodes } }))
   )
@@ -74,5 +74,5 @@ const awaitDrain = (id: string, limit: Duration.Duration) => {
     )
     if (leaving.length > 0) return yield* new NotYet({ reason: `${id} still has ${describeWorkloads(leaving)}` })
   })
-  return patiently(limit, attempt)
+  return retryWithin(limit, attempt)
 }

@@ -25,7 +25,7 @@ import { withTenants } from "../core/withTenants.ts"
 import type { RestartNode, RestartProgress } from "../responses.ts"
 import type { ClusterAccess } from "./ClusterAccess.ts"
 import { runProgram } from "./runProgram.ts"
-import { NotYet, patiently, timedOut } from "./waiting.ts"
+import { NotYet, retryWithin, timedOut } from "./waiting.ts"
 
 /** A restart while it runs. */
 export interface Run<R> {
@@ -105,7 +105,7 @@ const forgottenLeaders = <R>({ access, request, view }: Run<R>): ReadonlyArray<s
 
 /** Returns whether the restart is done. */
 const takeStep = Effect.fnUntraced(function* <R>(run: Run<R>) {
-  const step = yield* patiently(run.limit, decide(run))
+  const step = yield* retryWithin(run.limit, decide(run))
   if (step._tag === "Begin") yield* beginTurn(run, step.turn)
   if (step._tag === "Run") yield* runCommands(run, step.turn)
   if (step._tag === "EndTurn") yield* endTurn(run)
@@ -117,7 +117,7 @@ const chooseStep = Effect.fnUntraced(function* <R>(run: Run<R>) {
   const { result, samples = [] } = run.request
   // Why a node is overdue may show only in its certificates or its data.
   const isReturning = result !== undefined && waitedMillis(samples, result.endedAtMillis) < usualReturnMillis
-  yield* look(run, isReturning ? "fresh" : "thorough")
+  yield* readView(run, isReturning ? "fresh" : "thorough")
   yield* noteChangedSettings(run)
   yield* rememberMissingSettings(run)
   return nextStep(run.request, run.view)
@@ -177,7 +177,7 @@ const unshown = <R>(run: Run<R>, causes: ReadonlyArray<Finding> = []): ReadonlyA
   return fresh.flatMap((cause) => findingLines(cause).map((line, index) => `${index === 0 ? "  !" : "   "} ${line}`))
 }
 
-const look = Effect.fnUntraced(function* <R>(run: Run<R>, reading: "fresh" | "thorough") {
+const readView = Effect.fnUntraced(function* <R>(run: Run<R>, reading: "fresh" | "thorough") {
   const known = run.view.nodes.flatMap(({ name, runId }) => (runId === undefined ? [] : [[name, runId] as const]))
   run.runIds = { ...run.runIds, ...Object.fromEntries(known) }
   const read = yield* Effect.result(run.access.read(reading))
@@ -296,7 +296,7 @@ const runCommands = Effect.fnUntraced(function* <R>(run: Run<R>, { forfeited, me
     ({ leader = "", rule }) => rule === "promotion" && members.includes(leader)
   )
   const lacksRunId = named.some(({ runId }) => runId === undefined)
-  const poll = Effect.delay(Effect.ignore(look(run, "fresh")), lacksRunId ? "100 millis" : "500 millis")
+  const poll = Effect.delay(Effect.ignore(readView(run, "fresh")), lacksRunId ? "100 millis" : "500 millis")
   let isPolling = stopsPrimary || lacksRunId
   const polling = yield* Effect.forkScoped(isPolling ? Effect.repeat(poll, { while: () => isPolling }) : Effect.void)
   yield* restartNodes({ ...run, view }, nodes)

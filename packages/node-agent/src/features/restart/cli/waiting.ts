@@ -20,7 +20,7 @@ export class NotYet extends Data.TaggedError("NotYet")<{
 const pollInterval = Duration.seconds(1)
 
 /** Repeats the attempt while it fails with `NotYet`, or the agent or its leader does not answer. */
-export const patiently = Effect.fnUntraced(function* <A, R>(
+export const retryWithin = Effect.fnUntraced(function* <A, R>(
   limit: Duration.Duration,
   attempt: Effect.Effect<A, CliFailure | NotYet, R>
 ) {

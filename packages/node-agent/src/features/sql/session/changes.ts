@@ -51,7 +51,7 @@ const whatIsWrong = (change: Readonly<Record<string, Schema.Json>>): string => {
 }
 
 /** The agent may wait 10 s for a leader to read from, and as long again to write. */
-const patience = Duration.seconds(40)
+const requestTimeout = Duration.seconds(40)
 
 const refusalCodes = {
   notFound: sqlState.undefinedObject,
@@ -70,7 +70,7 @@ export const commitChanges = (changes: ReadonlyArray<Change>) =>
         Effect.tapError(agent.steering.batch({ payload: { changes } }), (error) =>
           Effect.sync(() => (known = outcomeOf(error)))
         ),
-      patience
+      requestTimeout
     ).pipe(
       Effect.mapBoth({
         onSuccess: ({ notes }) => notes,

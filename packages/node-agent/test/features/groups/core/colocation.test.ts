@@ -21,8 +21,8 @@ describe("agents beside one replica", () => {
   })
 
   it("leave it to the smallest id where addresses tell nothing either", () => {
-    const sights = ["a3", "a2", "a1"].map((agent) => observation(agent, "n1"))
-    assert.deepStrictEqual(doubledIn(sights), [{ replica: "n1", decides: "a1", idle: ["a2", "a3"] }])
+    const observations = ["a3", "a2", "a1"].map((agent) => observation(agent, "n1"))
+    assert.deepStrictEqual(doubledIn(observations), [{ replica: "n1", decides: "a1", idle: ["a2", "a3"] }])
   })
 
   it("are no trouble when only one of them places leaders", () => {

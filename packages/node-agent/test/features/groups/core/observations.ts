@@ -45,9 +45,9 @@ export const gone = (id: string, more: Partial<GoneAgent> = {}): GoneAgent => ({
   ...more
 })
 
-/** The situation that these sights make; `asked` are replicas without an agent, and whether they answered. */
+/** The situation that these observations make; `asked` are replicas without an agent, and whether they answered. */
 export const situation = (
-  sights: ReadonlyArray<AgentObservation>,
+  observations: ReadonlyArray<AgentObservation>,
   {
     asked = {},
     away = []
@@ -59,5 +59,5 @@ export const situation = (
       { answers, ...(!answers && { detail: "connection refused" }) }
     ])
   )
-  return { sights, groups: viewGroups(sights, new Map([...found, ...healthsIn(sights)])), gone: away }
+  return { observations, groups: viewGroups(observations, new Map([...found, ...healthsIn(observations)])), gone: away }
 }

@@ -6,13 +6,13 @@ import { blind, replica, observation, situation } from "./observations.ts"
 /** Agents a1 to a3 beside n1 to n3, and a reader n4; n1 leads. */
 const view = (dead: ReadonlyArray<string> = []) => {
   const nonVoters = [replica("n4")]
-  const sights = ["n1", "n2", "n3"].map((node) => {
+  const observations = ["n1", "n2", "n3"].map((node) => {
     const agent = node.replace("n", "a")
     const seen = dead.includes(node) ? blind(agent) : observation(agent)
     const groups = seen.groups.map((group) => Object.assign({}, group, { self: node, nonVoters }))
     return Object.assign(seen, { groups })
   })
-  const [group] = situation(sights).groups
+  const [group] = situation(observations).groups
   return group ?? assert.fail("no group")
 }
 const members = (...draining: ReadonlyArray<string>): ReadonlyArray<Neighbour> =>

@@ -3,8 +3,8 @@ import { assert, it } from "vitest"
 import { unreadGroups } from "../../../../src/features/groups/core/unreadGroups.ts"
 import { blind, observation, situation } from "./observations.ts"
 
-const reasonsOf = (sights, { isAlive = true, unread = new Map() } = {}) =>
-  unreadGroups({ ...situation(sights), unread }, "n1", isAlive).map(({ stays, waitsFor }) => stays ?? waitsFor)
+const reasonsOf = (observations, { isAlive = true, unread = new Map() } = {}) =>
+  unreadGroups({ ...situation(observations), unread }, "n1", isAlive).map(({ stays, waitsFor }) => stays ?? waitsFor)
 
 const cut = (agent) => ({ ...observation(agent), unlisted: "discovery skips 3 of 8 groups" })
 const unlisted = (kind) => ({ ...observation("n1"), groups: [], trouble: { kind, detail: "no list" } })

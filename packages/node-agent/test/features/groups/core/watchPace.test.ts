@@ -26,7 +26,7 @@ describe("the watch over the store", () => {
     assert.strictEqual(restAfterCheck(size, { earlyChecks: 5, hasNewProblem: true }).leastMillis, 10_000)
   })
 
-  it("keeps no sights while an agent is silent or promises no hints", () => {
+  it("keeps no observations while an agent is silent or promises no hints", () => {
     assert.strictEqual(keptMillis([hinting], 1, 0), 10_000)
     assert.strictEqual(keptMillis([hinting], 2, 0), 0)
     assert.strictEqual(keptMillis([hinting, observation("n3")], 2, 0), 0)

@@ -48,5 +48,5 @@ export const planSearch = (
 }
 
 /** A deletion or a new stream that is in progress looks like one of these faults. */
-export const needsSecondLook = ({ findings }: EngineReading): boolean =>
+export const needsSecondPoll = ({ findings }: EngineReading): boolean =>
   findings.some(({ code, level }) => ["nats.copiesDiffer", "nats.unhealthy"].includes(code) && level === "note")

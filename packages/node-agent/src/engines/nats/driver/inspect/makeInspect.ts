@@ -5,7 +5,7 @@ import { monotonicMillis } from "@coterie/membership"
 import { Clock, Duration, Effect, Schema } from "effect"
 
 import { type Memory, remember } from "../core/memory.ts"
-import { needsSecondLook, planSearch, refusalOf } from "../core/nextQuestions.ts"
+import { needsSecondPoll, planSearch, refusalOf } from "../core/nextQuestions.ts"
 import { judge } from "../diagnosis.ts"
 import type { Driver } from "../driver.ts"
 import { type NatsLook, NatsSurvey } from "../NatsSurvey.ts"
@@ -41,7 +41,7 @@ export const makeInspect = (driver: Driver): NonNullable<ConsensusGroups["Servic
       const plan = planSearch(look, first, readsData)
       const search = plan && (yield* searchPorts(plan, yield* left))
       const later =
-        needsSecondLook(first) && Duration.toMillis(yield* left) > 2 * gapMillis
+        needsSecondPoll(first) && Duration.toMillis(yield* left) > 2 * gapMillis
           ? yield* Effect.delay(looking, gapMillis)
           : undefined
       const survey: NatsSurvey = { atMillis, look, isThorough: readsData, search, later }

@@ -16,7 +16,7 @@ import {
   blamedReplicas,
   type GroupProgress,
   isCopying,
-  patienceAfter,
+  timeoutFactorAfter,
   type ProgressLimits,
   type Silences,
   type StepResult
@@ -29,7 +29,7 @@ export interface TermMemory {
   readonly silences: Map<string, Silences>
   readonly backoffs: Map<string, Backoff>
   /** For the groups whose last copy was given up, the multiple of `giveUpAfter` that the next one gets. */
-  readonly patience: Map<string, number>
+  readonly timeoutFactors: Map<string, number>
   readonly identities: Map<string, GroupIdentity>
   readonly bootstraps: Map<string, Bootstrap>
   /** Every node that membership has listed, here or at another agent. */
@@ -45,7 +45,7 @@ export const newMemory = (silences: TermMemory["silences"]): TermMemory => ({
   silences,
   progressByGroup: new Map(),
   backoffs: new Map(),
-  patience: new Map(),
+  timeoutFactors: new Map(),
   identities: new Map(),
   bootstraps: new Map(),
   earlier: new Set(),
@@ -84,18 +84,18 @@ export const claimTasks = (
 
 /** Returns the nodes to avoid, because a move to them was just given up. */
 export const rememberStep = (
-  { patience, progressByGroup, silences }: TermMemory,
+  { timeoutFactors, progressByGroup, silences }: TermMemory,
   group: string,
   result: StepResult,
   usual: ProgressLimits
 ): ReadonlyArray<{ readonly node: string; readonly problem: string }> => {
   const before = progressByGroup.get(group)
-  const factor = patience.get(group) ?? 1
+  const factor = timeoutFactors.get(group) ?? 1
   const giveUpMillis = factor * usual.giveUpMillis
   const progress = afterStep(before, result, { ...usual, giveUpMillis }, silences.get(group))
-  const next = patienceAfter(factor, before, progress)
-  if (next > 1) patience.set(group, next)
-  else patience.delete(group)
+  const next = timeoutFactorAfter(factor, before, progress)
+  if (next > 1) timeoutFactors.set(group, next)
+  else timeoutFactors.delete(group)
   progressByGroup.set(group, progress)
   if (progress.silentSince.size > 0) silences.set(group, progress)
   else silences.delete(group)

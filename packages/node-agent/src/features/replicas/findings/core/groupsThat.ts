@@ -9,7 +9,7 @@ import type { Round } from "../../scheduler/core/Round.ts"
 import type { CoordinatedGroup } from "../../state/core/groupStatus.ts"
 
 /** An election or a busy engine holds a group up for less than this. */
-const patienceMillis = 10_000
+const lastingMillis = 10_000
 
 /** One case for all groups that fit. A suspended group has a finding of its own. */
 export const groupsThat = (fits: (group: CoordinatedGroup, round: Round) => boolean) => (round: Round) => {
@@ -24,4 +24,4 @@ export const groupsThat = (fits: (group: CoordinatedGroup, round: Round) => bool
 }
 
 export const hasLasted = ({ progress }: CoordinatedGroup, { now }: Round) =>
-  progress === undefined || now - progress.stepSince >= patienceMillis
+  progress === undefined || now - progress.stepSince >= lastingMillis

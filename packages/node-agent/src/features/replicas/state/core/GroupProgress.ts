@@ -209,14 +209,18 @@ export const isCopying = ({ kind, stage }: Step): boolean => kind === "Wait" && 
  * A copy may be arriving unseen, as on a host that reports no sizes. With the same time for each attempt, it would
  * start over for ever.
  */
-export const patienceAfter = (factor: number, before: GroupProgress | undefined, progress: GroupProgress): number => {
+export const timeoutFactorAfter = (
+  factor: number,
+  before: GroupProgress | undefined,
+  progress: GroupProgress
+): number => {
   if (blamedReplicas(before, progress).length > 0)
-    return isCopying(progress.step) ? Math.min(2 * factor, patienceMax) : factor
+    return isCopying(progress.step) ? Math.min(2 * factor, timeoutFactorMax) : factor
   return progress.step.action === "Finish" ? 1 : factor
 }
 
 /** The longest attempt, as a multiple of `giveUpAfter`. */
-const patienceMax = 16
+const timeoutFactorMax = 16
 
 /** A node whose host has failed, or to which a move was given up. */
 export interface Backoff {

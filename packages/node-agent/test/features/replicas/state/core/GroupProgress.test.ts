@@ -5,7 +5,7 @@ import {
   afterStep,
   backOff,
   blamedReplicas,
-  patienceAfter
+  timeoutFactorAfter
 } from "../../../../../src/features/replicas/state/core/GroupProgress.ts"
 
 const limits = (seconds: number) => ({ now: seconds * 1000, pollMillis: 10_000, giveUpMillis: 100_000 })
@@ -90,7 +90,7 @@ it("leaves a copy to finish while it grows, but not one that starts over or is s
 })
 
 const next = (factor, result) =>
-  patienceAfter(
+  timeoutFactorAfter(
     factor,
     after(10, () => result),
     after(11, () => result)

@@ -4,14 +4,14 @@ import { Duration, Effect, Fiber } from "effect"
 import { TestClock } from "effect/testing"
 
 import { nagiosFailure } from "../../../src/cli/print/monitoringFormats.ts"
-import { judgeLooks, mayBeOurFault } from "../../../src/direct/survey/judgeLooks.ts"
-import { takeLooks } from "../../../src/direct/survey/takeLooks.ts"
+import { judgePolls, mayBeOurFault } from "../../../src/direct/survey/judgePolls.ts"
+import { takePolls } from "../../../src/direct/survey/takePolls.ts"
 import { groupOf, membersOn, readingOf } from "../../support/engineReadings.ts"
 import { stall } from "../../support/stall.ts"
 
 const contact = { timeout: Duration.seconds(2), deadlineMillis: Infinity }
 const options = { kind: { title: "db" }, url: "db://a" }
-const takeLook = (at, session) => Effect.map(takeLooks(at, session, options), (looks) => judgeLooks(looks, options))
+const takeLook = (at, session) => Effect.map(takePolls(at, session, options), (looks) => judgePolls(looks, options))
 
 it.effect.each([
   { states: ["current"], verdict: "ok" },
@@ -158,7 +158,7 @@ it("names the member that is down before it counts the members", () => {
     [n1, n2, { ...n3, silence: { cause: "refused", detail: "" } }],
     groupOf("db", { n1: "current", n2: "current", n3: "down" })
   )
-  const { findings } = judgeLooks([{ reading }], { ...options, expected: 3 }).diagnosis
+  const { findings } = judgePolls([{ reading }], { ...options, expected: 3 }).diagnosis
   assert.deepStrictEqual(
     findings.map(({ code }) => code),
     ["member.silent", "check.tooFewMembers"]

@@ -11,7 +11,7 @@ import type { EngineProblem } from "../../engines/EngineSession.ts"
 import type { CheckedGroup } from "./CheckedGroup.ts"
 import { checkGroups, type Source } from "./checkGroups.ts"
 import { expectationRules } from "./core/expectations.ts"
-import type { Look, Recording } from "./Recording.ts"
+import type { Poll, Recording } from "./Recording.ts"
 
 interface Seen {
   readonly reading: EngineReading
@@ -29,12 +29,12 @@ export type JudgeOptions = Source &
   Pick<Recording, "expected" | "unanswered">
 
 /** Judges the last poll. A note that was pending in the first poll and is still there has lasted. */
-export const judgeLooks = (looks: readonly [Look, ...Array<Look>], options: JudgeOptions): Judgement => {
-  const [firstLook, ...later] = looks
-  const first = judgeLook(firstLook, options)
-  if (later.length === 0 && !needsSecondLook(first.diagnosis)) return first
-  // Where a second look was needed and none could be taken, nothing shows that a pending state has passed.
-  const last = see(later.at(-1) ?? firstLook, options)
+export const judgePolls = (polls: readonly [Poll, ...Array<Poll>], options: JudgeOptions): Judgement => {
+  const [firstPoll, ...later] = polls
+  const first = judgePoll(firstPoll, options)
+  if (later.length === 0 && !needsSecondPoll(first.diagnosis)) return first
+  // Where a second poll was needed and none could be taken, nothing shows that a pending state has passed.
+  const last = see(later.at(-1) ?? firstPoll, options)
   const pending = new Set(first.diagnosis.findings.filter(isPending).map(findingKey))
   return judge(
     last,
@@ -46,11 +46,11 @@ export const judgeLooks = (looks: readonly [Look, ...Array<Look>], options: Judg
 }
 
 /** Judges one poll alone, in which nothing has lasted yet. */
-export const judgeLook = (look: Look, options: JudgeOptions): Judgement =>
-  judge(see(look, options), options, () => false)
+export const judgePoll = (poll: Poll, options: JudgeOptions): Judgement =>
+  judge(see(poll, options), options, () => false)
 
 /** Whether the verdict rests on states that may pass by themselves. */
-export const needsSecondLook = ({ findings }: EngineDiagnosis): boolean => {
+export const needsSecondPoll = ({ findings }: EngineDiagnosis): boolean => {
   // What the user expects does not change what the cluster shows.
   const problems = findings.filter((finding) => finding.level !== "note" && !isExpectation(finding))
   return (
@@ -60,14 +60,14 @@ export const needsSecondLook = ({ findings }: EngineDiagnosis): boolean => {
 }
 
 /** Whether polls by a process that was short of processor time show a problem that its own timeouts may have caused. */
-export const mayBeOurFault = (looks: readonly [Look, ...Array<Look>], options: JudgeOptions): boolean => {
-  const earlier = looks.length > 1 ? judgeLook(looks[0], options).diagnosis.findings.map(findingKey) : []
+export const mayBeOurFault = (polls: readonly [Poll, ...Array<Poll>], options: JudgeOptions): boolean => {
+  const earlier = polls.length > 1 ? judgePoll(polls[0], options).diagnosis.findings.map(findingKey) : []
   const isConfirmed = (finding: Finding) =>
     earlier.includes(findingKey(finding)) &&
     !mayPass(finding) &&
     finding.problemAfterMillis === undefined &&
     finding.code !== unreadableRule.code
-  return judgeLooks(looks, options).diagnosis.findings.some(
+  return judgePolls(polls, options).diagnosis.findings.some(
     (finding) =>
       finding.level !== "note" &&
       finding.cause !== "refused" &&
@@ -80,9 +80,9 @@ export const mayBeOurFault = (looks: readonly [Look, ...Array<Look>], options: J
  * Whether a request of this poll has timed out, or its verdict depends on how quickly the members were asked one after
  * another.
  */
-export const dependsOnSpeed = (look: Look, options: JudgeOptions): boolean => {
-  const { diagnosis, reading } = judgeLook(look, options)
-  const { nodes = [], nodesProblem, problem } = look
+export const dependsOnSpeed = (poll: Poll, options: JudgeOptions): boolean => {
+  const { diagnosis, reading } = judgePoll(poll, options)
+  const { nodes = [], nodesProblem, problem } = poll
   return (
     silenceOf(nodesProblem).cause === "timedOut" ||
     [problem, ...nodes.map((node) => node.problem)].some((one) => one?.kind === "TimedOut") ||
@@ -140,7 +140,7 @@ const isExpectation = ({ code }: Finding): boolean => expectationRules.some((rul
 /** The first finding is the verdict's reason, and the cluster's own problems say more than an unmet expectation. */
 const positionOf = (finding: Finding): number => (finding.level === "note" ? 2 : isExpectation(finding) ? 1 : 0)
 
-const see = ({ nodes, nodesProblem, problem, reading, unreachable }: Look, source: Source): Seen => {
+const see = ({ nodes, nodesProblem, problem, reading, unreachable }: Poll, source: Source): Seen => {
   const seen =
     nodes === undefined && reading !== undefined
       ? {

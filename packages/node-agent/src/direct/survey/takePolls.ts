@@ -7,72 +7,72 @@ import { unreachableReplicas } from "../../engines/groups/readGroups.ts"
 import { isStarved, withStalls } from "../../engines/runningTime.ts"
 import { type Contact, explainProblem, inTime, timeLeft } from "../contact/Contact.ts"
 import { tooSlow } from "../contact/tooSlow.ts"
-import { dependsOnSpeed, judgeLook, type JudgeOptions, mayBeOurFault, needsSecondLook } from "./judgeLooks.ts"
-import type { Look } from "./Recording.ts"
+import { dependsOnSpeed, judgePoll, type JudgeOptions, mayBeOurFault, needsSecondPoll } from "./judgePolls.ts"
+import type { Poll } from "./Recording.ts"
 import { surveyNodes } from "./surveyGroups.ts"
 
 /** Longer than most elections. */
-const secondLookDelay = Duration.seconds(2)
+const secondPollDelay = Duration.seconds(2)
 
 /**
  * Polls twice if the first poll finds only what may pass by itself, and there is time. Fails with one sentence if
  * nothing can be read, or if this process was too slow to tell whose fault a problem is.
  */
-export const takeLooks = Effect.fnUntraced(function* (
+export const takePolls = Effect.fnUntraced(function* (
   contact: Contact,
   session: EngineSession,
   options: JudgeOptions & { readonly keepsAnswers?: boolean | undefined }
-): Effect.fn.Return<readonly [Look, ...Array<Look>], CliFailure, Scope.Scope> {
-  const look = withStalls((stalls) =>
-    Effect.map(takeLook(contact, session, options.keepsAnswers === true), (seen) => ({
+): Effect.fn.Return<readonly [Poll, ...Array<Poll>], CliFailure, Scope.Scope> {
+  const poll = withStalls((stalls) =>
+    Effect.map(takePoll(contact, session, options.keepsAnswers === true), (seen) => ({
       seen,
       stalls: stalls()
     }))
   )
-  const first = yield* look
-  const { diagnosis } = judgeLook(first.seen, options)
+  const first = yield* poll
+  const { diagnosis } = judgePoll(first.seen, options)
   const isInDoubt = isStarved(first.stalls) && mayBeOurFault([first.seen], options)
-  const delay = needsSecondLook(diagnosis) ? secondLookDelay : Duration.zero
+  const delay = needsSecondPoll(diagnosis) ? secondPollDelay : Duration.zero
   const neededMillis = Duration.toMillis(delay) + first.stalls.elapsedMillis * (diagnosis.verdict === "ok" ? 1 : 2)
-  const looksAgain =
-    (needsSecondLook(diagnosis) || isInDoubt) && Duration.toMillis(yield* timeLeft(contact)) >= neededMillis
-  const again = looksAgain ? Result.getOrUndefined(yield* Effect.result(Effect.delay(look, delay))) : undefined
+  const pollsAgain =
+    (needsSecondPoll(diagnosis) || isInDoubt) && Duration.toMillis(yield* timeLeft(contact)) >= neededMillis
+  const again = pollsAgain ? Result.getOrUndefined(yield* Effect.result(Effect.delay(poll, delay))) : undefined
   // The second poll has less time, so its failure proves nothing.
   const second = again?.seen.problem === undefined ? again : undefined
-  const looks = second === undefined ? ([first.seen] as const) : ([first.seen, second.seen] as const)
+  const polls = second === undefined ? ([first.seen] as const) : ([first.seen, second.seen] as const)
   const { seen, stalls } = second ?? first
   // A timeout that the first poll has met without a stall is not ours.
   const isEnginesTimeout = () => !isStarved(first.stalls) && dependsOnSpeed(first.seen, options)
   const isUnsettled =
-    isStarved(stalls) && dependsOnSpeed(seen, options) && mayBeOurFault(looks, options) && !isEnginesTimeout()
-  return isUnsettled ? yield* tooSlow(stalls) : looks
+    isStarved(stalls) && dependsOnSpeed(seen, options) && mayBeOurFault(polls, options) && !isEnginesTimeout()
+  return isUnsettled ? yield* tooSlow(stalls) : polls
 })
 
-const takeLook = Effect.fnUntraced(function* (
+const takePoll = Effect.fnUntraced(function* (
   contact: Contact,
   session: EngineSession,
   keepsAnswers: boolean
-): Effect.fn.Return<Look, CliFailure, Scope.Scope> {
+): Effect.fn.Return<Poll, CliFailure, Scope.Scope> {
   const { groups } = session
   const inspect = inspectInTime(contact, session, keepsAnswers)
   if (groups === undefined) {
-    const look = yield* Effect.mapError(inspect, (problem) => explainProblem(contact, problem))
-    if (look !== undefined) return look
+    const poll = yield* Effect.mapError(inspect, (problem) => explainProblem(contact, problem))
+    if (poll !== undefined) return poll
     const detail = `the driver of ${contact.kind.title} has neither inspect nor groups, so it cannot be checked`
     return yield* new CliFailure({ code: exitCode.refused, detail })
   }
-  // A refusal ends the look at once. A node that merely cannot show its groups may still tell why.
+  // A refusal ends the poll at once. A node that merely cannot show its groups may still tell why.
   const survey = Effect.tap(Effect.result(surveyNodes(contact, session, groups)), (result) =>
     Result.isFailure(result) && result.failure.code !== exitCode.unreachable ? Effect.fail(result.failure) : Effect.void
   )
   const [surveyed, inspected] = yield* Effect.all([survey, Effect.result(inspect)], { concurrency: 2 })
-  const look = Result.getOrUndefined(inspected)
+  const poll = Result.getOrUndefined(inspected)
   if (Result.isFailure(surveyed))
-    return look === undefined
+    return poll === undefined
       ? yield* Result.isFailure(inspected) ? explainProblem(contact, inspected.failure) : surveyed.failure
-      : { ...look, nodesProblem: surveyed.failure.detail }
+      : { ...poll, nodesProblem: surveyed.failure.detail }
   const { nodes } = surveyed.success
-  if (look !== undefined) return { ...look, nodes }
+  if (poll !== undefined) return { ...poll, nodes }
   const unreachable = yield* Effect.forEach(
     new Set(nodes.flatMap((node) => node.groups.map(({ group }) => group))),
     (group) => unreachableReplicas(groups, group),
