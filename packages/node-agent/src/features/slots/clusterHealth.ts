@@ -3,19 +3,24 @@
  * pins.
  */
 import { applyRules } from "@coterie/election/rules"
-import { Duration, Effect } from "effect"
+import { Duration, Effect, Metric } from "effect"
 
 import { sentencesOf } from "../../core/sentencesOf.ts"
 import { EngineHealth, type EngineReader, type EngineReport } from "../../engines/EngineHealth.ts"
 import { makeHostResolver } from "../../engines/resolveHosts.ts"
 import { clusterReading } from "../../engines/valkey/driver/valkey.ts"
-import { clusterTable, rowsOf, withMarks } from "../../engines/valkey/health/core/clusterTable.ts"
+import {
+  clusterTable,
+  isDown,
+  rowsOf,
+  type ShardRow,
+  withMarks
+} from "../../engines/valkey/health/core/clusterTable.ts"
 import { rearrange } from "../../engines/valkey/health/core/rearrange.ts"
 import { shardReport } from "../../engines/valkey/report/shardReport.ts"
 import { Overrides } from "../drain/Overrides.ts"
 import { lostPinNote, slotRules } from "./core/rules.ts"
 import { lostPins } from "./core/slotPins.ts"
-import { reportSlotMetrics } from "./slotMetrics.ts"
 import { Slots } from "./Slots.ts"
 
 const label = "valkey"
@@ -82,4 +87,37 @@ export const slotFindings = Effect.fnUntraced(function* (survey: "survey" | "rec
     table.flatMap(rowsOf).some(({ failure }) => failure?.isRefusal === true)
   const blockedMoves = isReported ? undefined : blocked?.sentence
   return { findings: applyRules(slotRules, { blockedMoves, waits, largeKeySlots, lostPins: pins }) }
+})
+
+const slotCount = 16_384
+
+const clusterUp = Metric.gauge("slots_cluster_up", {
+  description: "1 while this agent can read the Valkey Cluster"
+})
+const unserved = Metric.gauge("slots_unserved", {
+  description: "Slots without a primary that answers; absent while the cluster cannot be read"
+})
+const servers = Metric.gauge("slots_servers", {
+  description: "Servers of the cluster, by state: up or down; absent while the cluster cannot be read"
+})
+const serversUp = Metric.withAttributes(servers, { state: "up" })
+const serversDown = Metric.withAttributes(servers, { state: "down" })
+const movesBlocked = Metric.gauge("slots_moves_blocked", {
+  description: "1 while a problem keeps slots from being planned or moved"
+})
+
+/** Updates the metrics. An empty table means that the cluster cannot be read; its old figures are then removed. */
+const reportSlotMetrics = Effect.fnUntraced(function* (table: ReadonlyArray<ShardRow>, areMovesBlocked: boolean) {
+  yield* Metric.update(clusterUp, table.length > 0 ? 1 : 0)
+  yield* Metric.update(movesBlocked, areMovesBlocked ? 1 : 0)
+  if (table.length === 0) {
+    for (const gauge of [unserved, serversUp, serversDown]) yield* Metric.remove(gauge)
+    return
+  }
+  const serving = table.filter(({ primary }) => primary?.isOnline === true && !isDown(primary))
+  yield* Metric.update(unserved, slotCount - serving.reduce((sum, { slots }) => sum + slots, 0))
+  const rows = table.flatMap(rowsOf)
+  const down = rows.filter(isDown).length
+  yield* Metric.update(serversUp, rows.length - down)
+  yield* Metric.update(serversDown, down)
 })

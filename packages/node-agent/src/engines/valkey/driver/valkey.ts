@@ -18,11 +18,10 @@ import { MigrationDispatcher } from "@coterie/rebalancer/internal/MigrationDispa
 import { Placement } from "@coterie/rebalancer/internal/Placement"
 import { Context, Effect, Layer, Semaphore } from "effect"
 
-import { makeCluster } from "./makeCluster.ts"
+import { type Cluster, makeCluster } from "./makeCluster.ts"
 import { makeDispatcher } from "./makeDispatcher.ts"
 import { makeFailover } from "./makeFailover.ts"
 import { makePlacement } from "./makePlacement.ts"
-import { makeServers } from "./makeServers.ts"
 import { makeSurvey } from "./makeSurvey.ts"
 import { SlotMover } from "./SlotMover.ts"
 import type { ValkeyClientMissing } from "./ValkeyClient.ts"
@@ -41,6 +40,10 @@ export {
   type ServerInfo,
   type SurveyedServer
 } from "./ClusterSurvey.ts"
+import { ownNode } from "./core/clusterNodes.ts"
+import { listOf, readInfo, textOf } from "./core/replies.ts"
+import { readServerInfo } from "./core/serverInfo.ts"
+import { askNodeList } from "./readCluster.ts"
 export { clusterReading } from "./core/clusterReading.ts"
 export { howToMakeRoom } from "./core/drainFit.ts"
 export type { ClusterFacts } from "./core/facts/ClusterFacts.ts"
@@ -91,3 +94,25 @@ export const layerValkey = (
       )
     })
   )
+
+/** A longer list would hold the server up. */
+const channelsMax = 10_000
+
+/** Uses the cluster's connections. */
+const makeServers = ({ options, send }: Cluster): ValkeyServers["Service"] => ({
+  // CLUSTER MYID would need one more right.
+  firstId: Effect.map(
+    Effect.suspend(() => askNodeList(send, options().nodes[0] ?? "")),
+    (nodes) => ownNode(nodes)?.id ?? ""
+  ),
+  knownIds: (address) => Effect.map(askNodeList(send, address), (nodes) => nodes.map(({ id }) => id)),
+  shardChannels: Effect.fnUntraced(function* (address) {
+    const count = Number(readInfo(textOf(yield* send(address, "INFO", "stats")), "pubsubshard_channels") ?? 0)
+    if (count === 0 || count > channelsMax) return { count }
+    return yield* Effect.match(send(address, "PUBSUB SHARDCHANNELS"), {
+      onSuccess: (reply) => ({ count, names: listOf(reply).map(textOf) }),
+      onFailure: () => ({ count })
+    })
+  }),
+  info: (address) => Effect.map(send(address, "INFO"), (reply) => readServerInfo(textOf(reply)))
+})

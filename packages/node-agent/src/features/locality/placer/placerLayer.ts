@@ -2,14 +2,18 @@
 import { ConsensusGroups } from "@coterie/election"
 import { nodeOfReplica } from "@coterie/election/rules"
 import {
-  type PlacementDecision,
   EngineProbe,
   HeartbeatRowExchange,
   LeaderLocality,
   type LocalityAction,
+  matrixLimits,
+  type PlacementDecision,
+  quorumLatency,
   type RttProbe,
+  staticPreference,
   SwimRttProbe,
-  TcpConnectProbe
+  TcpConnectProbe,
+  unguarded
 } from "@coterie/locality"
 import { adjustableOptions } from "@coterie/locality/internal/core/adjustableOptions"
 import { placeOf } from "@coterie/locality/internal/core/engineReading"
@@ -32,7 +36,6 @@ import type { LocalityConfig, LocalityParts } from "../config.ts"
 import { spreadLeaders } from "../spread/spreadLeaders.ts"
 import { localityStatus } from "../status.ts"
 import { followDrainsAndPauses, followObstacles, transfersLeaders } from "./evacuation.ts"
-import { leaderAfter } from "./leaderAfter.ts"
 import { placedGroups } from "./placedGroups.ts"
 import { udpEcho } from "./udpEcho.ts"
 
@@ -186,3 +189,31 @@ const watchPasses = (health: Health["Service"], { options }: LeaderLocality["Ser
     // Each decision counts as a step, because one round may cover many groups.
     counters: ["locality_loop_iterations_total", "locality_decisions_total"]
   })
+
+/** Nothing but the place itself is judged; the waits come on top. */
+const withoutWaits = { persistenceRounds: 1, persistenceMillis: 0, settleMillis: 0, cooldownMillis: 0 } as const
+
+/** `nearestPeer` knows too little about the next leader. */
+const policies = { quorumLatency, staticPreference, nearestPeer: undefined } as const
+
+/**
+ * Who takes over from `leader` and after how many ms, at the earliest; undefined when it may stay, or when that is not
+ * known here.
+ */
+const leaderAfter = Effect.fnUntraced(function* (
+  { options, views }: LeaderLocality["Service"],
+  group: string,
+  leader: string
+) {
+  const decide = policies[options.policy]
+  const view = (yield* views).get(group)
+  if (options.mode !== "act" || decide === undefined || view === undefined) return undefined
+  const then = { ...view, self: leader, leader, assigned: undefined, agentRestMillis: 0 }
+  const [, verdict] = decide(unguarded, then, { ...matrixLimits(options), ...withoutWaits })
+  return verdict._tag === "Transfer"
+    ? {
+        leader: verdict.target,
+        inMs: Duration.toMillis(Duration.max(options.settle, options.persistence))
+      }
+    : undefined
+})
