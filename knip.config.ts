@@ -7,7 +7,7 @@ export default {
         "examples/*.ts",
         "examples/kv/{node,agent,kv.test}.ts",
         "examples/bank/{main,agent}.ts",
-        "examples/auction/main.ts"
+        "examples/{auction,webhooks}/main.ts"
       ],
       project: ["*.ts", "examples/*.ts", "examples/{kv,bank,auction}/*.ts"],
       ignoreDependencies: ["@effect/language-service", "@effect/platform-node", "etcd3"],

@@ -1,5 +1,4 @@
-/** What the bank stores. docs/developers/entities.md explains this program. */
-import type { ShardLease } from "@coterie/rebalancer"
+/** What the bank stores. docs/developers/own-tables.md explains this program. */
 import { Context, type Effect, Schema } from "effect"
 
 export const Amount = Schema.Int.check(Schema.isGreaterThan(0))
@@ -12,11 +11,9 @@ export type Entry = { account: string; version: number; id: string; amount: numb
 export class Ledger extends Context.Service<
   Ledger,
   {
-    /** Refuses the writes of the shard's earlier owners from now on. */
-    fence(lease: ShardLease["Service"]): Effect.Effect<void>
     entries(account: string): Effect.Effect<ReadonlyArray<Entry>>
-    /** Dies if the shard has a newer owner, or the account has this version already. */
-    append(entry: Entry, lease: ShardLease["Service"]): Effect.Effect<void>
+    /** Dies if the account has this version already. */
+    append(entry: Entry): Effect.Effect<void>
     /** Stores the transfer unless its id is known, and returns the stored one. */
     begin(id: string, transfer: Transfer): Effect.Effect<Transfer>
     finish(id: string): Effect.Effect<void>

@@ -12,9 +12,10 @@ const feature = defineFeature({
   name: "bank",
   config: { bank: { port: required(Schema.Int, "Port of the bank's API.") } },
   layer: (config) =>
-    Layer.orDie(http(config.bank.port)).pipe(
+    http(config.bank.port).pipe(
       Layer.provide(bank),
-      Layer.provide(postgresLedger(process.env["DATABASE_URL"] ?? ""))
+      Layer.provide(postgresLedger(process.env["DATABASE_URL"] ?? "")),
+      Layer.orDie
     )
 })
 

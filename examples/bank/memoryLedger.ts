@@ -1,24 +1,18 @@
-/** The ledger in memory, for tests. It refuses what PostgreSQL refuses. */
+/** The ledger and its fence in memory, for tests. They refuse what PostgreSQL refuses. */
+import { EntityStore } from "@coterie/rebalancer"
 import { Effect, Layer } from "effect"
 
 import { type Entry, Ledger, type Transfer } from "./Ledger.ts"
 
-export const memoryLedger = Layer.sync(Ledger, () => {
-  const fences = new Map<number, number>()
+const ledger = Layer.sync(Ledger, () => {
   const accounts = new Map<string, ReadonlyArray<Entry>>()
   const transfers = new Map<string, Transfer>()
   const unfinished = new Map<string, Transfer>()
   return Ledger.of({
-    fence: ({ shard, token }) =>
-      Effect.sync(() => {
-        if (token < (fences.get(shard) ?? 0)) throw new Error("the shard has a newer owner")
-        fences.set(shard, token)
-      }),
     entries: (account) => Effect.sync(() => accounts.get(account) ?? []),
-    append: (entry, { shard, token }) =>
+    append: (entry) =>
       Effect.sync(() => {
         const entries = accounts.get(entry.account) ?? []
-        if (token !== fences.get(shard)) throw new Error("the shard has a newer owner")
         if (entries.some(({ version }) => version === entry.version)) throw new Error("the version exists")
         accounts.set(entry.account, [...entries, entry])
       }),
@@ -32,3 +26,5 @@ export const memoryLedger = Layer.sync(Ledger, () => {
     unfinished: Effect.sync(() => Array.from(unfinished, ([id, transfer]) => ({ id, ...transfer })))
   })
 })
+
+export const memoryLedger = Layer.merge(ledger, EntityStore.layerMemory)

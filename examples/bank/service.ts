@@ -1,6 +1,6 @@
 /** Accounts, transfers between them, and a leader's task. */
 import { leaderTask } from "@coterie/election"
-import { ShardKind, ShardLease } from "@coterie/rebalancer"
+import { ShardFence, ShardKind } from "@coterie/rebalancer"
 import { Effect, Layer, Schedule, Schema } from "effect"
 import { Rpc, RpcGroup } from "effect/rpc"
 
@@ -30,7 +30,6 @@ export const patiently = { timeout: "20 seconds" } as const
 // Runs at the first call for an account, in the process that owns its shard.
 const account = Effect.fn(function* (account: string) {
   const ledger = yield* Ledger
-  const lease = yield* ShardLease
   const booked = new Map((yield* ledger.entries(account)).map(({ amount, id }) => [id, amount]))
   let balance = [...booked.values()].reduce((sum, amount) => sum + amount, 0)
 
@@ -38,7 +37,7 @@ const account = Effect.fn(function* (account: string) {
   const book = Effect.fn(function* (id: string, wanted: number) {
     if (booked.has(id)) return booked.get(id) !== 0
     const amount = balance + wanted < 0 ? 0 : wanted
-    yield* ledger.append({ account, version: booked.size + 1, id, amount }, lease)
+    yield* Effect.orDie(ShardFence.fenced(ledger.append({ account, version: booked.size + 1, id, amount })))
     booked.set(id, amount)
     balance += amount
     return amount !== 0
@@ -68,7 +67,7 @@ const transfer = Effect.fn(function* (id: string) {
 })
 
 const runAccounts = Effect.fn(function* () {
-  yield* (yield* Ledger).fence(yield* ShardLease)
+  yield* ShardFence.claim
   yield* Accounts.entities(account, { idle: "1 minute" })
 })
 

@@ -23,6 +23,7 @@ import { type KindLayer, type KindParts, layerOfKinds, partsOf } from "./shards/
 import type { Unchecked } from "./shards/kinds/messageCodec.ts"
 import { codecsOf, type Messages, type ShardKindOptions } from "./shards/kinds/Messages.ts"
 import { makeLocalShards } from "./shards/memory/localShards.ts"
+import { ShardCount } from "./shards/model/KindFacts.ts"
 import { ShardsOptions } from "./shards/model/ShardsOptions.ts"
 import type { ShardsService } from "./shards/model/ShardsService.ts"
 import type { ShardState, StateQuestion } from "./shards/model/ShardState.ts"
@@ -164,7 +165,8 @@ function make(options: ShardKindOptions & { readonly rpcs?: AnyRpcGroup }): unkn
         shards,
         start: refuseUnknown("Shards", layerOptions, given).pipe(
           Effect.andThen(checkState("Shards", given.state)),
-          Effect.andThen(start({ ...code, name, shards }))
+          Effect.andThen(start({ ...code, name, shards })),
+          Effect.provideService(ShardCount, shards)
         ),
         contextOf: (built) => key.context(serviceOf(built))
       }

@@ -101,6 +101,12 @@ export type {
   EntityKindOptions,
   EntityOptions
 } from "./shards/kinds/entities/Methods.ts"
+export { EntityFaults, type WriteFault } from "./shards/stored/EntityFaults.ts"
+export { EntityStoreFailed } from "./shards/stored/EntityRecords.ts"
+export { type EntityBuild, EntityState } from "./shards/stored/EntityState.ts"
+export { EntityStore, type EntityStoreOptions } from "./shards/stored/EntityStore.ts"
+export { ShardFence } from "./shards/stored/ShardFence.ts"
+export { EntityStateInvalid } from "./shards/stored/stateCodec.ts"
 export type { ShardKindService } from "./shards/kinds/kindClient.ts"
 export type { KindLayer } from "./shards/kinds/kindLayers.ts"
 export type { ShardKindOptions } from "./shards/kinds/Messages.ts"

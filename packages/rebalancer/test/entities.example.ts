@@ -1,6 +1,13 @@
 /** What the types of entities accept and refuse. `packages:try` compiles this file against the packed types. */
 // @effect-diagnostics missingEffectContext:off missingEffectError:off missingLayerContext:off
-import { type ShardCallFailed, ShardKind, ShardLease, type ShardsOf } from "@coterie/rebalancer"
+import {
+  EntityState,
+  EntityStore,
+  type ShardCallFailed,
+  ShardKind,
+  ShardLease,
+  type ShardsOf
+} from "@coterie/rebalancer"
 import { Console, Context, Effect, Layer, Schema, Stream, SubscriptionRef } from "effect"
 import { Rpc, RpcGroup } from "effect/rpc"
 
@@ -64,6 +71,8 @@ const withAlarm = <R>(ring: Effect.Effect<unknown, never, R>) =>
     run: () =>
       Accounts.entities(() => Effect.succeed(Accounts.of({ ...fine, ...alarm, alarm: () => ring })), { alarms })
   })
+const stored = () => Effect.as(EntityState.open(Schema.Int, 0), Accounts.of({ ...fine, ...alarm }))
+const withState = Accounts.layerLocal({ run: () => Accounts.entities(stored, { idle: "1 minute" }) })
 declare const NeedsLedger: Schema.Codec<string, string, Ledger>
 
 const neverRun = () => [
@@ -81,7 +90,17 @@ const neverRun = () => [
   start(withAlarm(Effect.void)),
   // @ts-expect-error -- the alarm needs the Ledger
   start(withAlarm(Ledger.use((ledger) => ledger.load("ann")))),
-  // @ts-expect-error -- an alarm without the option
+  start(Layer.provide(withState, EntityStore.layerMemory)),
+  // @ts-expect-error -- stored state needs its store
+  start(withState),
+  // @ts-expect-error -- stored state outside of an entity
+  start(Layer.provide(Accounts.layerLocal({ run: stored }), EntityStore.layerMemory)),
+  Accounts.entities((_key) => Effect.succeed({ ...fine, ...alarm }), { alarms: (until) => alarms(until) }),
+  // @ts-expect-error -- a misspelt option
+  Accounts.entities(stored, { idle: 5, idel: 5 }),
+  // @ts-expect-error -- an alarm with neither stored state nor a loader
+  Accounts.entities((_key) => Effect.succeed(Accounts.of({ ...fine, ...alarm })), { idle: 5 }),
+  // @ts-expect-error -- the same, without options
   Accounts.entities(() => Effect.succeed(Accounts.of({ ...fine, ...alarm }))),
   // @ts-expect-error -- the option without an alarm
   Accounts.entities(() => Effect.succeed(Accounts.of(fine)), { alarms }),

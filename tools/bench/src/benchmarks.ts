@@ -11,6 +11,7 @@ import { deployTables } from "./deploy/deployTables.ts"
 import { failoverBenchmark, failoverTable } from "./election/failoverBenchmark.ts"
 import { idleBenchmark, idleTable } from "./election/idleBenchmark.ts"
 import { electionSystems } from "./election/systems.ts"
+import { entitiesBenchmark } from "./entities/entitiesBenchmark.ts"
 import { featuresBenchmark } from "./features/featuresBenchmark.ts"
 import type { BenchmarkReport } from "./harness/BenchmarkReport.ts"
 import { judgeBenchmark } from "./judge/judgeBenchmark.ts"
@@ -71,6 +72,7 @@ export const benchmarks: Readonly<Record<string, Benchmark>> = {
       broken: []
     }
   },
+  entities: ({ full, rounds = full ? 7 : 3, seconds = 2 }) => entitiesBenchmark(rounds, seconds),
   features: ({ rounds = 3, scenarios, seed = randomInt(1, 1e9) }) =>
     featuresBenchmark({ rounds, scenarios, seed }, say),
   judge: ({ checkouts, rounds = 1000, seed = 1 }) => judgeBenchmark(rounds, seed, checkouts),

@@ -19,6 +19,7 @@ export const smokeRuns = {
     /^\| killed +\| etcd's own Raft +\| \d+ ms/m,
     ["etcd"]
   ],
+  entities: ["--rounds 1 --seconds 1", /^\| `EntityState` +\| [1-9][^]*^\| 300,000 +\| [1-9]/m, ["postgres"]],
   features: ["--rounds 1 --scenario plans --scenario streams/functions", /`planShards`.*\| [\d.]+ /, ["postgres"]],
   judge: ["--rounds 2", /^\| misses +\| \d of 2/m, []],
   lead: ["--rounds 1 --seconds 3", /^\| cut +\| coterie lead +\| 0.0 s/m, ["etcd", "etcdctl"]],

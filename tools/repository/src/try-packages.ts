@@ -14,7 +14,7 @@
  *   `coterie --help` is timed.
  */
 import { spawnSync } from "node:child_process"
-import { copyFileSync, existsSync, globSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs"
+import { copyFileSync, cpSync, existsSync, globSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { dirname, join } from "node:path"
 
@@ -193,7 +193,10 @@ const tryTogether = async (files: ReadonlyMap<string, string>, tools: Tools): Pr
   const folder = install(names, effectRange("node-agent"), files)
   console.log(`all packages: the declarations of ${checkDeclarations(names, folder)} exports pass without skipLibCheck`)
   const shown = pages().flatMap(examplesOf)
-  // A page shows this client. It comes last, so that nothing above could rely on it.
+  // Pages show these clients. They come last, so that nothing above could rely on them.
+  // It is a copy, because a link would find the repository's own Effect.
+  const sqlite = "node_modules/@effect/sql-sqlite-node"
+  cpSync(join(root, sqlite), join(folder, sqlite), { recursive: true })
   symlinkSync(join(root, "node_modules/etcd3"), join(folder, "node_modules/etcd3"))
   const [custom = "", withSql = "", ...programs] = compile(folder, [
     read("examples/custom-agent.ts"),

@@ -2,22 +2,26 @@ import { expect, it } from "vitest"
 
 import { read } from "../src/Sources.ts"
 
-const files = [
-  "examples/bank/Ledger.ts",
-  "examples/bank/service.ts",
-  "packages/rebalancer/test/examples/bank.long.test.ts",
-  "examples/bank/main.ts",
-  "examples/bank/agent.ts",
-  "examples/auction/fence.ts"
-]
+const testOf = (example: string) => `packages/rebalancer/test/examples/${example}.long.test.ts`
 
-it("the guide to entities shows the files that are tested", () => {
-  const shown = read("docs/developers/entities.md").matchAll(/^```typescript\n([^]*?)^```/gm)
+const guides = {
+  "docs/developers/entities.md": ["examples/webhooks/service.ts", testOf("webhooks"), "examples/webhooks/main.ts"],
+  "docs/developers/own-tables.md": [
+    "examples/bank/Ledger.ts",
+    "examples/bank/service.ts",
+    testOf("bank"),
+    "examples/bank/main.ts",
+    "examples/bank/agent.ts"
+  ]
+}
+
+it.each(Object.entries(guides))("%s shows the files that are tested", (page, files) => {
+  const shown = read(page).matchAll(/^```typescript\n([^]*?)^```/gm)
   expect(Array.from(shown, ([, code]) => code)).toEqual(
     files.map((file) =>
       read(file)
         .replace(/^\/\*\*.*\n/, "")
-        .replaceAll("../../../../examples/bank/", "./")
+        .replaceAll(/(\.\.\/)+examples\/\w+\//g, "./")
     )
   )
 })

@@ -14,6 +14,7 @@ const promises = {
   "One owner for each shard": "rebalancer/test/runShards",
   "Calls to shards": "rebalancer/test/shards/calls/ownerGoes",
   Entities: "rebalancer/test/examples/bank",
+  "Stored state": "rebalancer/test/shards/stored/processes",
   "Calls between shards": "rebalancer/test/examples/bank",
   Standbys: "rebalancer/test/shards/standbys/processes",
   "Bounded reads": "locality/test/openReads",

@@ -1,3 +1,4 @@
+export { entityStoreContract } from "./entityStoreContract.ts"
 export { overridesContract } from "./overridesContract.ts"
 export { makeDispatcherContract, migrationDispatcherContract } from "./migrationDispatcherContract.ts"
 export { layerRecordingDispatcher } from "./recordingDispatcher.ts"

@@ -1,50 +1,19 @@
 /** The auction house in real processes, on a real PostgreSQL. */
 // @effect-diagnostics effectFnImplicitAny:off
-import { freePorts, requireEngine, startPostgres } from "@coterie/tools-engines"
+import { freePorts, requireEngine } from "@coterie/tools-engines"
 import { PgClient } from "@effect/sql-pg"
 import { assert, describe, expect, it } from "@effect/vitest"
-import { Effect, Fiber, Layer, Redacted, Schedule } from "effect"
+import { Effect, Redacted } from "effect"
 import { SqlClient } from "effect/sql"
 
-import { claimShard, fenced } from "../../../../examples/auction/fence.ts"
-import { Lots } from "../../../../examples/auction/Lots.ts"
-import { ShardLease } from "../../src/index.ts"
 import { argsOf, ask, isReady, start, startDatabase } from "../support/exampleProcesses.ts"
 
 const { available } = requireEngine("postgres", "the auction house")
 const patiently = { timeout: 90_000 }
 
 const clientOf = (url: string) => PgClient.layer({ url: Redacted.make(url) })
-const as = (token: number, kind = "auctions") => Effect.provideService(ShardLease, { kind, shard: 3, token })
 
 describe.skipIf(!available)("the auction house", () => {
-  it.live("has a fence that lets the next owner in while writes overlap, and then refuses them", () =>
-    Effect.gen(function* () {
-      const sql = yield* SqlClient.SqlClient
-      const old = 2 ** 52
-      const next = old + 1
-      yield* sql`CREATE TABLE writes(number serial, token bigint)`
-      const write = (token) =>
-        fenced(sql`INSERT INTO writes(token) SELECT ${token} FROM pg_sleep(0.05 + random() / 10)`).pipe(as(token))
-      yield* Effect.all([as(old)(claimShard), as(old, "others")(claimShard)])
-      const writers = Array.from({ length: 6 }, () => Effect.flip(Effect.forever(write(old))))
-      const writing = yield* Effect.forkChild(Effect.all(writers, { concurrency: "unbounded" }))
-      const all = sql`SELECT token::float8 FROM writes ORDER BY number`
-      yield* Effect.repeat(all, { schedule: Schedule.spaced(20), until: ({ length }) => length > 12 })
-
-      yield* as(next)(claimShard)
-      const before = yield* all
-      for (const { _tag } of yield* Fiber.join(writing)) assert.strictEqual(_tag, "ShardLost")
-      assert.strictEqual((yield* Effect.flip(as(old)(claimShard)))._tag, "ShardLost")
-      yield* Effect.all([write(next), as(old, "others")(fenced(Effect.void))])
-      assert.deepStrictEqual(yield* all, [...before, { token: next }])
-    }).pipe(
-      Effect.provide(
-        Layer.provideMerge(Lots.layer, Layer.unwrap(Effect.map(startPostgres(), ({ url }) => clientOf(url))))
-      )
-    )
-  )
-
   it("closes and invoices every auction through a rolling deploy and kill -9", { timeout: 300_000 }, async () => {
     const { url } = await startDatabase()
     const query = (text) =>
@@ -78,7 +47,7 @@ describe.skipIf(!available)("the auction house", () => {
           watched.push(response.text().then((text) => JSON.parse(text.trim().split("\n").at(-1))))
           expect(await ask(port, `${path}/bid`, { bidder: "ann", price: 5 + index })).toBe("done")
           expect(await ask(port, `${path}/bid`, { bidder: "bob", price: 4 })).toBe("Refused")
-          expected.push({ lot: `${round}-${index}`, buyer: "ann", price: 5 + index })
+          expected.push({ lot: `${round}-${index}`, buyer: "ann", price: 5 + index, sent: true })
         })
       )
     for (const index of [1, 2]) {
@@ -90,10 +59,10 @@ describe.skipIf(!available)("the auction house", () => {
     await open("kill", 5000)
     await nodes[1].end("SIGKILL")
 
-    const invoices = () => query("SELECT * FROM invoices")
+    const invoices = () => query("SELECT * FROM invoices WHERE sent")
     await expect.poll(invoices, patiently).toHaveLength(30)
     assert.sameDeepMembers(await invoices(), expected)
-    for (const lot of await Promise.all(watched)) assert.include(lot, { isClosed: true, bidder: "ann", version: 3 })
+    for (const lot of await Promise.all(watched)) assert.nestedInclude(lot, { stage: "closed", "best.bidder": "ann" })
 
     const total = expected.reduce((sum, { price }) => sum + price, 0)
     await expect.poll(() => query(`SELECT 1 FROM reports WHERE sales = ${total} LIMIT 1`), patiently).toHaveLength(1)

@@ -35,19 +35,12 @@ const receiveSpans = async () => {
 }
 
 describe.skipIf(!available)("the bank", () => {
-  it.live.each(["memory", "postgres"])("has a ledger in %s that refuses old owners and known versions", (kind) =>
+  it.live.each(["memory", "postgres"])("has a ledger in %s that refuses known versions", (kind) =>
     Effect.gen(function* () {
       const ledger = yield* Ledger
-      const [old, lease] = [1, 2 ** 40].map((token) => ({ shard: 3, token }))
       const entry = { account: "ann", version: 1, id: "a", amount: 5 }
-      yield* Effect.forEach([old, lease, lease], (one) => ledger.fence(one))
-      yield* ledger.append(entry, lease)
-      for (const refused of [
-        ledger.fence(old),
-        ledger.append({ ...entry, version: 2 }, old),
-        ledger.append({ ...entry, id: "b" }, lease)
-      ])
-        assert.isTrue(Exit.hasDies(yield* Effect.exit(refused)))
+      yield* ledger.append(entry)
+      assert.isTrue(Exit.hasDies(yield* Effect.exit(ledger.append({ ...entry, id: "b" }))))
       assert.deepStrictEqual(yield* ledger.entries("ann"), [entry])
 
       const transfer = { from: "ann", to: "bob", amount: 5 }
@@ -99,6 +92,7 @@ describe.skipIf(!available)("the bank", () => {
           const below = (parent?: string) =>
             spans
               .filter(({ parentSpanId }) => (parentSpanId || undefined) === parent)
+              .filter(({ name }) => /^(PUT|transfers\.|accounts\.)/.test(name))
               .toSorted((one, other) => Number(one.startTimeUnixNano) - Number(other.startTimeUnixNano))
               .map(({ name, spanId }) => `${name}(${below(spanId).join(" ")})`)
           return below()

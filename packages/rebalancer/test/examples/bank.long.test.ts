@@ -31,33 +31,28 @@ it.effect("a transfer happens once, through a crash and a partition", () =>
   }).pipe(Effect.provide(memoryLedger))
 )
 
-// Each write takes 2 s. Like a statement that has been sent, it cannot be interrupted.
-const slowly = <A>(write: Effect.Effect<A>) => Effect.uninterruptible(Effect.delay(write, "2 seconds"))
+// Each write spends 2 s in its transaction.
 const slowLedger = Layer.effect(
   Ledger,
   Ledger.useSync((ledger) =>
-    Ledger.of({
-      ...ledger,
-      fence: (lease) => slowly(ledger.fence(lease)),
-      append: (entry, lease) => slowly(ledger.append(entry, lease))
-    })
+    Ledger.of({ ...ledger, append: (entry) => Effect.delay(ledger.append(entry), "2 seconds") })
   )
-).pipe(Layer.provide(memoryLedger))
+).pipe(Layer.provideMerge(memoryLedger))
 
 const deposit = (id: string) => Accounts.client("ann", patiently).Deposit({ id, amount: 10 })
 
-it.effect.each(["fence", "deposit"])("a paused owner's late %s is refused", (write) =>
+it.effect("a paused owner's late deposit is refused", () =>
   Effect.gen(function* () {
     const cluster = yield* TestCluster.make({ layer: () => bank })
-    const lookUp = Accounts.use((accounts) => accounts.ownerOf("ann"))
-    const found = yield* cluster.run("a", Effect.repeat(Effect.delay(lookUp, 100), { until: Boolean }))
+    yield* cluster.run("a", balances)
+    const found = yield* cluster.run(
+      "a",
+      Accounts.use((accounts) => accounts.ownerOf("ann"))
+    )
     const owner = found?.owner ?? ""
     const other = owner === "a" ? "b" : "a"
-    if (write === "deposit") {
-      yield* cluster.advance("5 seconds") // its fence is stored
-      yield* cluster.run(owner, Effect.forkScoped(deposit("late")))
-      yield* cluster.advance("1 second")
-    }
+    yield* cluster.run(owner, Effect.forkScoped(deposit("late")))
+    yield* cluster.advance("1 second")
     yield* cluster.pause(owner) // in the middle of the write
     yield* cluster.advance("30 seconds") // the shard gets a new owner
     yield* cluster.partition([owner]) // so that the shard does not move back

@@ -24,7 +24,7 @@ export const installPacked = async (home: string): Promise<string> => {
   const workspaces = packageFolders.flatMap((name) => ["-w", `packages/${name}`])
   run("npm", ["pack", "--loglevel=error", "--pack-destination", home, ...workspaces], root)
   const packed = packageFolders.map((name) => [`@coterie/${name}`, globSync(`${home}/coterie-${name}-*.tgz`)[0]])
-  const others = ["effect", "ioredis", "pg"].map((name) => [
+  const others = ["@effect/sql-sqlite-node", "effect", "ioredis", "pg"].map((name) => [
     name,
     JSON.parse(readFileSync(join(root, "node_modules", name, "package.json"), "utf8")).version
   ])

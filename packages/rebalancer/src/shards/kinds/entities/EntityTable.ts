@@ -61,7 +61,7 @@ interface Waiter<Handlers> {
 }
 
 export interface EntityTableOptions<Handlers> {
-  readonly build: (key: string) => Effect.Effect<Handlers, unknown, Scope.Scope>
+  readonly build: (entity: Entity<Handlers>) => Effect.Effect<Handlers, unknown, Scope.Scope>
   readonly services: Context.Context<never>
   readonly fork: ForkHandler
   readonly clock: Clock.Clock
@@ -290,7 +290,7 @@ export class EntityTable<Handlers> {
     this.#gauge ??= entitiesGauge(held.name)
     const building = Effect.map(
       Scope.provide(
-        Effect.suspend(() => build(key)),
+        Effect.suspend(() => build(entity)),
         entity.scope
       ),
       (handlers) => {

@@ -8,6 +8,7 @@ import type { ShardLease } from "../../model/ShardLease.ts"
 import type { ShardStreamOptions, ShardSubscription } from "../../model/ShardQuestion.ts"
 import type { ShardReadFailed } from "../../model/ShardRead.ts"
 import type { ShardCallOptions } from "../../model/ShardsService.ts"
+import type { EntityBuild } from "../../stored/EntityState.ts"
 import type { ShardKindOptions } from "../Messages.ts"
 
 /** Options of `ShardKind.make` for a kind with methods. */
@@ -80,13 +81,16 @@ export type AlarmTime = Date | DateTime.DateTime | number
 
 /** What an entity has beside its handlers, so that it is woken at a deadline. */
 export interface EntityAlarm<R = unknown> {
-  /** The entity's next deadline, if it has one. It is read after the build and after each call. */
+  /**
+   * The entity's next deadline, if it has one. It is read after the build and after each call. With an `EntityState`,
+   * work it out from `current` alone, because each update stores it.
+   */
   readonly alarmAt: () => AlarmTime | null | undefined
   /** Runs in the key's turn, at least once, after `alarmAt` has passed. It must clear or change `alarmAt`. */
   readonly alarm: () => Effect.Effect<unknown, unknown, R>
 }
 
-/** The option of `entities` that entities with an alarm need. */
+/** The option of `entities` for entities that keep their deadlines in your own tables. */
 export interface AlarmOptions<R = Scope.Scope> {
   /**
    * Loads the stored deadlines up to `until`, including those that have passed. It runs when the shard starts, and
@@ -100,32 +104,44 @@ export interface AlarmOptions<R = Scope.Scope> {
 /** A method may have the name of a member of an alarm. Its kind then has no alarms. */
 type AlarmMembers<Rpcs extends Rpc.Any> = [Rpcs["_tag"] & keyof EntityAlarm] extends [never] ? keyof EntityAlarm : never
 
-type WithAlarm<Rpcs extends Rpc.Any> = [AlarmMembers<Rpcs>] extends [never] ? never : EntityHandlers<Rpcs> & EntityAlarm
+type AnyHandlers<Rpcs extends Rpc.Any> = EntityHandlers<Rpcs> & Partial<Pick<EntityAlarm, AlarmMembers<Rpcs>>>
 
-type WithoutAlarm<Rpcs extends Rpc.Any> = EntityHandlers<Rpcs> & Partial<Record<AlarmMembers<Rpcs>, never>>
+export type NoSourceOfAlarm = "an alarm needs stored state (EntityState.open) or the option alarms"
+
+/**
+ * What is wrong with an entity's alarm, or `unknown`. As the type of `this`, it stands in the first line of the
+ * compiler's error. `Members` are those of the alarm that the handlers have, and `Given` names the options.
+ */
+type AlarmProblem<Handlers, Members, R, Given> = [keyof EntityAlarm] extends [Members]
+  ? [Handlers] extends [EntityAlarm]
+    ? [Extract<R, EntityBuild> | Extract<Given, "alarms">] extends [never]
+      ? NoSourceOfAlarm
+      : unknown
+    : unknown
+  : [Members | Extract<Given, "alarms">] extends [never]
+    ? unknown
+    : "an alarm needs the entity's members alarm and alarmAt"
 
 type EntitiesNeed<Handlers, Own> = ServicesOf<Handlers[keyof Handlers]> | Own | ShardLease | Scope.Scope
 
 /** What `run` uses to serve a kind with `rpcs`. `Own` is what only the `run` of this kind has. */
 export interface KindEntities<Rpcs extends Rpc.Any, Own = never> {
   /** Returns its argument, so that the compiler checks the handlers and knows the types of their parameters. */
-  readonly of: <Handlers extends EntityHandlers<Rpcs> & Partial<Pick<EntityAlarm, AlarmMembers<Rpcs>>>>(
-    handlers: Handlers
-  ) => Handlers
+  readonly of: <Handlers extends AnyHandlers<Rpcs>>(handlers: Handlers) => Handlers
   /**
    * Serves the shard's keys until the scope closes, and returns at once. `build` makes a key's handlers at its first
    * call, in a scope that closes when the key is idle or its shard leaves. A key's calls run one at a time, unless they
-   * are `concurrent`, each in its own scope. The option `alarms` and the members of `EntityAlarm` go together. An
+   * are `concurrent`, each in its own scope. An entity with an alarm needs an `EntityState`, or the option `alarms`. An
    * invalid option is a defect (`OptionInvalid`).
    */
-  readonly entities: {
-    <Handlers extends WithAlarm<Rpcs>, R = never, R2 = never>(
-      build: (key: string) => Effect.Effect<Handlers, unknown, R>,
-      options: EntityOptions<Rpcs["_tag"]> & AlarmOptions<R2>
-    ): Effect.Effect<void, never, R | R2 | EntitiesNeed<Handlers, Own>>
-    <Handlers extends WithoutAlarm<Rpcs>, R = never>(
-      build: (key: string) => Effect.Effect<Handlers, unknown, R>,
-      options?: EntityOptions<Rpcs["_tag"]> & { readonly alarms?: never }
-    ): Effect.Effect<void, never, R | EntitiesNeed<Handlers, Own>>
-  }
+  readonly entities: <
+    Handlers extends AnyHandlers<Rpcs>,
+    R = never,
+    R2 = never,
+    Given extends keyof (EntityOptions & AlarmOptions) = never
+  >(
+    this: NoInfer<AlarmProblem<Handlers, keyof Handlers & AlarmMembers<Rpcs>, R, Given>>,
+    build: (key: string) => Effect.Effect<Handlers, unknown, R>,
+    options?: EntityOptions<Rpcs["_tag"]> & Partial<AlarmOptions<R2>> & { readonly [Option in Given]?: unknown }
+  ) => Effect.Effect<void, never, Exclude<R, EntityBuild> | R2 | EntitiesNeed<Handlers, Own>>
 }

@@ -78,7 +78,11 @@ const alarmOf = ({ handlers }: WithDeadline) =>
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- The entity's build has checked it.
   handlers as EntityAlarm<never>
 
-const deadlineOf = (entity: WithDeadline): number => millisOf(alarmOf(entity).alarmAt() ?? Infinity, () => "alarmAt()")
+/** Where a kind has an `EntityStore`, its entities need not have an alarm. */
+export const deadlineIn = (handlers: Partial<EntityAlarm>): number =>
+  millisOf(handlers.alarmAt?.() ?? Infinity, () => "alarmAt()")
+
+const deadlineOf = (entity: WithDeadline): number => deadlineIn(alarmOf(entity))
 
 /** The handler of the call. */
 export const ringIfDue = Effect.fnUntraced(function* (entity: WithDeadline): Effect.fn.Return<Rung, unknown> {

@@ -27,6 +27,7 @@ import { effectStreamHandler, type StreamCall } from "../../streams/streamHandle
 import { isDefect } from "../errorCodec.ts"
 import { encodeItems, encodeOutcome, standardSchema } from "../kindHandlers.ts"
 import { asAnnotated } from "../messageCodec.ts"
+import { alarmSources } from "./alarmSources.ts"
 import { type Entity, EntityTable, type Start } from "./EntityTable.ts"
 import { Failures } from "./Failures.ts"
 import type { Method, MethodRequest } from "./methodCodecs.ts"
@@ -35,6 +36,7 @@ import type { AlarmOptions, EntityOptions } from "./Methods.ts"
 import { countCall } from "./recentCalls.ts"
 import { alarmMethod, alarmType, noteDeadline, ringIfDue, serveAlarms } from "./serveAlarms.ts"
 import { type RunningCall, showEntities } from "./showEntities.ts"
+import { storedBuild } from "./storedBuild.ts"
 import type { WakeUps } from "./WakeUps.ts"
 import { warnAboutKey } from "./warnAboutKey.ts"
 
@@ -82,7 +84,7 @@ const serveEntities = Effect.fnUntraced(function* (
 ) {
   const { alarmsAtOnce, concurrent, idle, limit } = yield* checkOptions("entities", Options, options, ["alarms"])
   const skipsQueue = yield* concurrentMethods(methods, concurrent)
-  const checkMembers = yield* checkAlarms(methods, options)
+  const sources = yield* alarmSources(methods, options.alarms)
   const requests = yield* RequestHandler
   if (served.has(requests)) return yield* Effect.die(new Error("entities was called twice in the run of one shard"))
   const services = withoutSpan(yield* Effect.context())
@@ -94,7 +96,19 @@ const serveEntities = Effect.fnUntraced(function* (
   const methodOf = (asked: ShardQuestion<unknown>) => metricsOf(requestOf(asked).method)
   const queues = new KeyQueues({ open: requests.open, methodOf, whyStuck: (key) => table.whyNotLive(key) })
   const table: EntityTable<Handlers> = new EntityTable({
-    build: (key) => Effect.map(build(key), checkMembers),
+    build: (entity) => {
+      const { key } = entity
+      if (sources.shard === undefined)
+        return Effect.tap(build(key), (handlers) => Effect.sync(() => sources.alarmOf(handlers, false)))
+      return storedBuild({
+        key,
+        shard: sources.shard,
+        build: build(key),
+        alarmOf: sources.alarmOf,
+        onChange: () => (wakeUps !== undefined && entity.state === "live" ? noteDeadline(wakeUps, entity) : undefined),
+        onBroken: () => discard(entity)
+      })
+    },
     services,
     fork,
     clock,
@@ -111,7 +125,8 @@ const serveEntities = Effect.fnUntraced(function* (
       queues.refuse(key, reply)
     }
   })
-  const alarms = options.alarms && (yield* serveAlarms({ load: options.alarms, shards, alarmsAtOnce, table, failures }))
+  const { load } = sources
+  const alarms = load && (yield* serveAlarms({ load, shards, alarmsAtOnce, table, failures }))
   const wakeUps = alarms?.wakeUps
   // Before the finalizer below, so that an entity that cannot close stays in view.
   yield* showEntities({ table, queues, running, failures, wakeUps })
@@ -164,23 +179,6 @@ const heldWhileClosing = (entity: Entity<Handlers>): HeldKey => ({
     return entity.state === "closing" && entity.users > 0
   }
 })
-
-const alarmMembers = ["alarm", "alarmAt"]
-
-const refuse = (detail: string) => Effect.die(new OptionInvalid({ of: "entities", option: "alarms", detail }))
-
-/** Returns a check of each entity, for programs without a compiler: their alarms would otherwise never ring. */
-const checkAlarms = (methods: ReadonlyArray<Method>, { alarms }: AllOptions) => {
-  const taken = methods.find(({ name }) => alarmMembers.includes(name))
-  if (alarms !== undefined && !Predicate.isFunction(alarms)) return refuse("alarms must be a function")
-  if (alarms !== undefined && taken !== undefined)
-    return refuse(`alarms cannot be combined with a method called ${taken.name}; rename the method`)
-  return Effect.succeed((handlers: Handlers): Handlers => {
-    const hasAlarm = taken === undefined && alarmMembers.every((name) => Predicate.isFunction(handlers[name]))
-    if (hasAlarm === (alarms !== undefined)) return handlers
-    throw new TypeError("an alarm needs the entity's members alarm and alarmAt, and the option alarms of entities")
-  })
-}
 
 const requestSchema = (byName: ReadonlyMap<unknown, Method>, what: "method" | "stream"): StandardSchemaV1 =>
   standardSchema((sent) => {

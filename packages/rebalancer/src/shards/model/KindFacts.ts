@@ -1,0 +1,12 @@
+/** What the work of a shard can learn about its surroundings. Only stored entities need it. */
+import { Context } from "effect"
+
+/** How many shards the kind has. A kind's layer provides it to `run`. */
+export const ShardCount = Context.Reference<number | undefined>("@coterie/rebalancer/shards/ShardCount", {
+  defaultValue: () => undefined
+})
+
+/** The `name` of `ShardCluster.layer`. Other clusters have none. */
+export const ClusterName = Context.Reference<string | undefined>("@coterie/rebalancer/shards/ClusterName", {
+  defaultValue: () => undefined
+})
