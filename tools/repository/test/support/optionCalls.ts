@@ -229,7 +229,7 @@ export const optionCalls = {
       Kind.answer(() => Effect.succeed(0), options)
     ),
   "rebalancer ShardKind.make().call 2": (options) => withKind(Kind, () => Kind.call("key", 0, options)),
-  "rebalancer EntityFaults.nextWrite 0": (fault) =>
+  "rebalancer EntityFaults().nextWrite 0": (fault) =>
     within(rebalancer.EntityStore.layerMemory, () => rebalancer.EntityFaults.use(({ nextWrite }) => nextWrite(fault))),
   "rebalancer EntityStore.layerSqlWith 0": rebalancer.EntityStore.layerSqlWith,
   "rebalancer ShardKind.make().client 1": (options) => withKind(Entities, () => Entities.client("key", options).Ping()),
