@@ -83,7 +83,9 @@ describe("repository", () => {
 
   it("lets each directory of shards import only those below it", () => {
     const root = "packages/rebalancer/src/shards/"
-    const floors = "core model calls streams coordinator host standbys node stored kinds promises api run memory".split(" ")
+    const floors = "core model calls streams coordinator host standbys node stored kinds promises api run memory".split(
+      " "
+    )
     const floorOf = (path: string) => floors.findIndex((name) => path.startsWith(`${root}${name}/`))
     const wrong = sources
       .filter((path) => path.startsWith(root))

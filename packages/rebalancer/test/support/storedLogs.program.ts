@@ -33,8 +33,9 @@ const call = Effect.suspend(() => drawCall(`${process.pid} ${++calls}`, now)).pi
   Effect.repeat({ until: () => isOver })
 )
 
+const cluster = ShardCluster.layer({ name: "logs", store: url, host: "127.0.0.1", lease: "3 seconds" })
 const layer = logsLayer(sometimesInTransaction).pipe(
-  Layer.provide([ShardCluster.layer({ name: "logs", store: url, lease: "3 seconds" }), EntityStore.layerSql]),
+  Layer.provide([cluster, EntityStore.layerSql]),
   Layer.provide(PgClient.layer({ url: Redacted.make(url) }))
 )
 
