@@ -136,6 +136,7 @@ const follow = (directory: string, proof: string, onEnd: (death: Death | undefin
         if (isStopped) return
         if (ended._tag !== "Closed") return onEnd(deathIn(proof, ended, { wasSeenAlive }))
         const pause = nowMillis() - sinceMillis > retryMillis.max ? retryMillis.first : pauseMillis
+        // oxlint-disable-next-line no-restricted-globals -- a timer of Effect would keep the process alive
         timer = setTimeout(attach, pause, Math.min(2 * pause, retryMillis.max)).unref()
       }
     })
@@ -165,6 +166,7 @@ const followTopic = (directory: string, topic: string, onDeath: (death: Death) =
       followed.delete(name)
     }
   }
+  // oxlint-disable-next-line no-restricted-globals -- a timer of Effect would keep the process alive
   const timer = setInterval(scan, scanMillis).unref()
   scan()
   return () => {

@@ -5,14 +5,15 @@ import { probationMillis, type ProofTerms } from "./core/proofName.ts"
 import { DeathProofs } from "./DeathProofs.ts"
 import type { Witness } from "./Witness.ts"
 
+/** A dead process may have held further leases by the same proof, so it is kept. */
+const forget = () => Effect.void
+
 /** A witness whose every offer is the same proof. That proof is settled while none of its leases is on probation. */
 export const shareProof = Effect.fnUntraced(function* (
   terms: ProofTerms
 ): Effect.fn.Return<Witness, never, Scope.Scope> {
   const witness = yield* DeathProofs
   const proof = yield* witness.offer(terms)
-  // A dead process may have held further leases by the same proof.
-  const forget = () => Effect.void
   if (proof === undefined) return { ...witness, offer: () => Effect.undefined, forget }
   const young = new Set<object>()
   const offer = Effect.sync(() => {

@@ -65,7 +65,7 @@ describe.concurrent("after kill -9", () => {
   it.for(Object.entries(stores))(
     "a survivor leads at once, and then a restarted process, in %s",
     async ([name, [isAvailable, store]], test) => {
-      test.skip(!isAvailable, `needs ${name}`)
+      test.skip(isAvailable !== true, `needs ${name}`)
       const { start } = stage(test)
       await using(store, async (options) => {
         const first = start(options)
@@ -108,15 +108,16 @@ describe.concurrent("after kill -9", () => {
   })
 })
 
-describe.concurrent("a living holder keeps its lease", () => {
-  const fillBacklog = async (path, { onTestFinished }) => {
-    for (;;) {
-      const socket = connect(path).on("error", () => {})
-      onTestFinished(() => void socket.destroy())
-      const error = await once(socket, "connect").then(() => undefined, Object)
-      if (error !== undefined) return assert.strictEqual(error.code, "EAGAIN")
-    }
+const fillBacklog = async (path, { onTestFinished }) => {
+  for (;;) {
+    const socket = connect(path).on("error", () => {})
+    onTestFinished(() => void socket.destroy())
+    const error = await once(socket, "connect").then(() => undefined, Object)
+    if (error !== undefined) return assert.strictEqual(error.code, "EAGAIN")
   }
+}
+
+describe.concurrent("a living holder keeps its lease", () => {
   const troubles = {
     "when it is stopped": ({ child }) => child.kill("SIGSTOP"),
     "when its event loop is blocked": ({ child }) => child.send("block"),
@@ -181,14 +182,16 @@ it("a restored store that names a run which died long ago makes a new process wa
     const options = { store: url, lease: "2s" }
     const first = start(options)
     await first.tells("leads")
-    const { mtimeMs } = (await first.kill(), lstatSync(first.proofFile()))
+    await first.kill()
+    const { mtimeMs } = lstatSync(first.proofFile())
     // A leader on another machine follows, and leaves the dead run's file alone.
     await Effect.runPromise(query("CREATE TABLE backup AS TABLE coterie_lease"))
     await Effect.runPromise(query("UPDATE coterie_lease SET holder = 'far#1', epoch = epoch + 1, seq = 1"))
     await until(() => Date.now() > mtimeMs + 4000)
     await Effect.runPromise(query("DELETE FROM coterie_lease; INSERT INTO coterie_lease TABLE backup"))
     const next = start(options)
-    const [read, leads] = [await next.tells("read"), await next.tells("leads")]
+    const read = await next.tells("read")
+    const leads = await next.tells("leads")
     assert.isAtLeast(leads.atMillis - read.atMillis, 2000)
   })
 })

@@ -55,7 +55,9 @@ describe.runIf(process.platform === "linux")("a proof", () => {
     Effect.gen(function* () {
       const { directory, witness } = yield* setUp()
       const { name } = yield* Effect.scoped(
-        Effect.tap(witness.offer(terms), (own) => Effect.map(witness.check(own.name), assert.isUndefined))
+        Effect.tap(witness.offer(terms), (own) =>
+          Effect.map(witness.check(own.name), (death) => assert.isUndefined(death))
+        )
       )
       assert.isUndefined(yield* witness.check(name))
       assert.isEmpty(fs.readdirSync(directory))
@@ -67,7 +69,8 @@ describe.runIf(process.platform === "linux")("a proof", () => {
       const { dead, directory, publish, witness } = yield* setUp()
       fs.writeFileSync(join(directory, "plain"), "")
       assert.isUndefined(yield* witness.check(publish(join(directory, "plain"))))
-      const [original, copy] = [dead(), dead()]
+      const original = dead()
+      const copy = dead()
       assert.isUndefined(yield* witness.check(`./${original}`))
       fs.renameSync(join(directory, copy), join(directory, original))
       assert.isUndefined(yield* witness.check(original))
@@ -95,7 +98,9 @@ describe.runIf(process.platform === "linux")("a proof", () => {
   it.live("counts only for its time after the last renewal, and not after the clock was set back", () =>
     Effect.gen(function* () {
       const { age, dead, witness } = yield* setUp()
-      const [old, future, unlimited] = [dead(), dead(), dead({ ...terms, validMillis: Infinity })]
+      const old = dead()
+      const future = dead()
+      const unlimited = dead({ ...terms, validMillis: Infinity })
       age(old, 61)
       age(future, -60)
       age(unlimited, 1e7)
@@ -109,7 +114,8 @@ describe.runIf(process.platform === "linux")("a proof", () => {
     Effect.gen(function* () {
       const { age, dead, directory, witness } = yield* setUp()
       const living = yield* witnessIn(directory).offer(terms)
-      const [old, recent] = [dead(), dead()]
+      const old = dead()
+      const recent = dead()
       age(living.name, 100)
       age(old, 200)
       const own = yield* witness.offer(terms)

@@ -28,6 +28,7 @@ export const stage = ({ onTestFinished }) => {
     const news = []
     child.on("message", (message) => news.push(message))
     const tells = async (key) => (await until(() => news.some((one) => one[key]), key), news.find((one) => one[key]))
+    const reads = () => news.filter(({ read }) => read !== undefined).length
     const kill = async () => (child.kill("SIGKILL"), void (await exited))
     const proofFile = () => socketOf(child.pid, news.find(({ holder }) => holder)?.holder)
     const contender = { child, news, tells, kill, proofFile, hasLed: () => news.some(({ leads }) => leads) }
@@ -38,7 +39,6 @@ export const stage = ({ onTestFinished }) => {
       settles: () => until(() => (lstatSync(proofFile()).mode & 0o1000) !== 0),
       /** Waits until it has read the lease three more times, and so has had every chance to use a proof. */
       looksOn: () => {
-        const reads = () => news.filter(({ read }) => read !== undefined).length
         const wanted = reads() + 3
         return until(() => reads() >= wanted || contender.hasLed())
       }

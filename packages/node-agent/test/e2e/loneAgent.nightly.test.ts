@@ -1,4 +1,5 @@
 /** A developer's single agent. Its lease lasts ten minutes, so a test that waited for it would time out. */
+// oxlint-disable vitest/expect-expect -- `eventually` fails unless the agent leads.
 import { writeFile } from "node:fs/promises"
 import { dirname, join } from "node:path"
 import { setTimeout as sleep } from "node:timers/promises"

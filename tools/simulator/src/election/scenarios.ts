@@ -182,7 +182,7 @@ const chaos = <M, N extends Contender<M>>(world: World<M, N>): void => {
     },
     () => restart(world, somewhere(), world.random.between(10, 15_000)),
     () => {
-      const leader = world.members.find((id) => world.seats.find((seat) => seat.id === id)?.node?.leadsUntil())
+      const leader = world.seats.find(({ id, node, nodeId }) => id === nodeId && node?.leadsUntil() !== undefined)?.id
       const victim = (world.random.chance(0.7) ? leader : undefined) ?? world.random.pick(world.members)
       const strike = world.random.chance(0.9) ? kill : losePower
       strike(world, victim, world.random.between(10, world.random.pick([1000, 5000])))

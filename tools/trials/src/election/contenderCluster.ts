@@ -79,7 +79,7 @@ export class ContenderCluster {
         self: id,
         timing,
         resources,
-        machine: this.#machines && join(this.#machines, id),
+        machine: this.#machines === undefined ? undefined : join(this.#machines, id),
         election:
           store === undefined
             ? { strategy: "leasedQuorum", peers, promiseFile: join(this.#folder, id) }
