@@ -71,9 +71,13 @@ describe("coterie shards and coterie shard", () => {
           const run = runAt(url)
           assert.include((yield* run("shards")).err, "no process runs shards")
           yield* startRooms()
-          const { out } = yield* run("shards")
+          // Shards can be ready before their first loads are reported.
+          const { out } = yield* Effect.repeat(run("shards"), {
+            until: (ran) => ran.out.includes("CPU"),
+            schedule: Schedule.spaced("50 millis")
+          })
           assert.match(
-            out.replace(/\d+m?s /, "1s "),
+            out.replace(/[\d.]+m?s /, "1s "),
             new RegExp(
               [
                 "^rooms: 4 shards, all have an owner",

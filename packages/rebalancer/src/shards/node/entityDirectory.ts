@@ -1,13 +1,14 @@
 /** Finds entities for operators. The coordinator names the owners, and each owner speaks for its own entities. */
 import type { CallFailed } from "@coterie/membership"
+import { checkOptions } from "@coterie/membership/internal/options"
 import { Effect, Result } from "effect"
 
-import type {
-  CloseOutcome,
-  EntityList,
+import {
+  type CloseOutcome,
+  type EntityList,
   EntitySelection,
-  EntityStanding,
-  KindEntityList
+  type EntityStanding,
+  type KindEntityList
 } from "../model/entityReports.ts"
 import { emptyEntityList, mergeEntityLists } from "../model/mergeEntityLists.ts"
 import {
@@ -62,7 +63,8 @@ export const entityDirectory = (shards: Shards, owners: EntityOwners): EntityDir
   return {
     inspect: (wanted) => Effect.map(visit(wanted, false), ({ entity }) => entity),
     close: (wanted) => Effect.map(visit(wanted, true), ({ entity, outcome = "closing" }) => ({ entity, outcome })),
-    list: Effect.fnUntraced(function* (selection) {
+    list: Effect.fnUntraced(function* (given) {
+      const selection = yield* checkOptions("entities.list", EntitySelection, given)
       const { space } = selection
       const spaces =
         space === undefined
