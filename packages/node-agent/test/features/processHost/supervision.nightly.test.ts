@@ -35,6 +35,23 @@ describe.skipIf(!etcd.available)("with etcd", () => {
     await holds(etcd, replica, ["a", "b"])
   })
 
+  it("leaves a member stopped that says it was removed, but not one whose client has written that", async () => {
+    const node = await machine(etcd)
+    const replica = await node.found("a")
+    const msg = "data-dir used by this member must be removed"
+    const exitWith = (line) => {
+      appendFileSync(node.pathOf(replica, "log"), `${JSON.stringify({ level: "warn", ...line })}\n`)
+      process.kill(node.pidOf(replica), "SIGKILL")
+    }
+    exitWith({ msg: "apply request took too long", request: `key:"\n${msg}","msg":"${msg}"` })
+    await etcd.write(replica, "a")
+    exitWith({ msg })
+    await until("it is left alone", async () => (await node.stateOf(replica)).problem === "its group has removed it")
+    assert.isFalse(isAlive(node.pidOf(replica)))
+    await node.host.start(replica, asBefore)
+    await holds(etcd, replica, ["a"])
+  })
+
   it("starts a replica after a reboot, and does not signal the process that has its PID now", async () => {
     const node = await machine(etcd)
     const replica = await node.found("a")
