@@ -1,8 +1,8 @@
 import { TestCluster } from "@coterie/election/testing"
+import { EntityStore } from "@coterie/rebalancer"
 import { assert, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
 
-import { Ledger } from "../../../../examples/bank/Ledger.ts"
 import { memoryLedger } from "../../../../examples/bank/memoryLedger.ts"
 import { Accounts, bank, Insufficient, patiently, Transfers } from "../../../../examples/bank/service.ts"
 
@@ -31,11 +31,14 @@ it.effect("a transfer happens once, through a crash and a partition", () =>
   }).pipe(Effect.provide(memoryLedger))
 )
 
-// Each write spends 2 s in its transaction.
-const slowLedger = Layer.effect(
-  Ledger,
-  Ledger.useSync((ledger) =>
-    Ledger.of({ ...ledger, append: (entry) => Effect.delay(ledger.append(entry), "2 seconds") })
+// Each write takes 2 s to reach the database. Like a statement that has been sent, it cannot be interrupted.
+const slowStore = Layer.effect(
+  EntityStore,
+  EntityStore.useSync((store) =>
+    EntityStore.of({
+      ...store,
+      fenced: (owner, write) => Effect.uninterruptible(Effect.delay(store.fenced(owner, write), "2 seconds"))
+    })
   )
 ).pipe(Layer.provideMerge(memoryLedger))
 
@@ -61,5 +64,5 @@ it.effect("a paused owner's late deposit is refused", () =>
 
     yield* cluster.run(other, deposit("d1"))
     assert.deepStrictEqual(yield* cluster.run(other, balances), [10, 0])
-  }).pipe(Effect.provide(slowLedger))
+  }).pipe(Effect.provide(slowStore))
 )
