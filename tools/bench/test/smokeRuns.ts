@@ -30,5 +30,9 @@ export const smokeRuns = {
     /^member-cores: [^]*\d ms/m,
     ["nats"]
   ],
-  shards: ["--rounds 1 --scenario stop", /^\| SIGTERM +\| Effect Cluster +\| 64 +\| [\d.]+ s/m, ["postgres"]]
+  shards: [
+    "--rounds 1 --scenario stop --system coterie --system effect",
+    /^\| SIGTERM +\| Effect Cluster +\| 64 +\| [\d.]+ s/m,
+    ["postgres"]
+  ]
 }

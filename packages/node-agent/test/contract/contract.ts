@@ -242,6 +242,26 @@ const promises = {
         assert.isBelow((await millis()) - before, limit)
       })
   },
+  "no wait for the shards of a process that is killed beside others": {
+    needs: ["shards", "others", "disk"],
+    run: ({ entrance }) =>
+      withSession(entrance, async ({ events, kill, millis, nodes, startAll, untilAllRun }) => {
+        const limit = entrance.open === inProcesses ? 25_000 : 1000
+        const subjects = subjectsOf(entrance).filter(isShard)
+        await startAll({ lease: 40_000, machine: "shared", kind: { expect: nodes.length } })
+        // A process that dies sooner after it got a shard may have died of that shard.
+        const hasSettled = (subject) => {
+          const beats = events.filter(({ beat }) => beat === subject)
+          return beats.filter(({ token }) => token === beats.at(-1).token).length > 110
+        }
+        while (!subjects.every(hasSettled)) await untilAllRun(subjects)
+        // Among voters, it coordinates.
+        await kill("a")
+        const before = await millis()
+        await untilAllRun(subjects)
+        assert.isBelow((await millis()) - before, limit)
+      })
+  },
   "no wait after an orderly stop of all": {
     needs: ["disk", "promptness"],
     run: ({ entrance }) =>

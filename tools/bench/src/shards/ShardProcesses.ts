@@ -14,13 +14,14 @@ interface Member {
   readonly process: ChildProcess
   owned: ReadonlySet<number>
   coordinates: boolean
+  loadedAt?: number
 }
 
 /** Longest time for a cluster to settle, and for shards to be taken over. */
 const patienceMillis = 90_000
 
-/** No shard has moved for so long when a cluster is at rest. */
-const restMillis = 8000
+/** No shard has moved for so long when a cluster is at rest. After an earlier crash, its shards would be suspects. */
+const restMillis = 12_000
 
 /** A cluster of processes by name. */
 export class ShardProcesses {
@@ -58,6 +59,7 @@ export class ShardProcesses {
   /** Starts a process. */
   start(name: string): void {
     const onLine = (line: string): void => {
+      if (line === "loaded") member.loadedAt = performance.now()
       if (!line.startsWith('{"owned"')) return this.#onLine(name, line)
       const { coordinates = false, owned } = JSON.parse(line) as OwnedShards
       this.#starts += owned.filter((shard) => !member.owned.has(shard)).length
@@ -99,6 +101,20 @@ export class ShardProcesses {
     const others = [...this.#members.values()]
     await this.#until(() => shards.every((shard) => others.some(({ owned }) => owned.has(shard))), 1)
     return performance.now() - start
+  }
+
+  /** Kills a process and starts it again. Measures in ms from when it has loaded until all its earlier shards run. */
+  async restart(name: string): Promise<number> {
+    const shards = [...(this.#members.get(name)?.owned ?? [])]
+    await this.stop(name, "SIGKILL")
+    this.start(name)
+    const all = [...this.#members.values()]
+    const loadedAt = () => this.#members.get(name)?.loadedAt
+    await this.#until(
+      () => loadedAt() !== undefined && shards.every((shard) => all.some(({ owned }) => owned.has(shard))),
+      1
+    )
+    return performance.now() - (loadedAt() ?? 0)
   }
 
   /** Makes a process go, and waits until it has ended. After 30 s it is killed, as Kubernetes would do. */

@@ -11,6 +11,10 @@ export interface HostSettings {
   readonly ports: Readonly<Record<string, number>>
   /** Where it keeps what must survive a restart. */
   readonly stateFile: string
+  /** URL of the store in which the processes meet. Default: they elect among themselves. */
+  readonly store?: string | undefined
+  /** A directory on tmpfs that stands for its machine in proofs of death. */
+  readonly machine: string
 }
 
 /** A process of Effect's own cluster. */

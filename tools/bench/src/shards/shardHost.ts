@@ -1,13 +1,16 @@
 /** A process of Coterie's shards; it says which ones run in it. See `HostSettings`. */
 import { Election } from "@coterie/election"
+import { witnessIn } from "@coterie/election/-/src/deaths/machineWitness.ts"
+import { DeathProofs } from "@coterie/election/internal/DeathProofs"
 import { electionAmong } from "@coterie/election/internal/electionAmong"
 import { ShardKind } from "@coterie/rebalancer"
+import { ShardCluster } from "@coterie/rebalancer/ShardCluster"
 import { NodeRuntime } from "@effect/platform-node"
 import { Effect, Layer, Stream } from "effect"
 
 import type { HostSettings } from "./settings.ts"
 
-const { ports, self, shards, stateFile } = JSON.parse(process.argv[2] ?? "{}") as HostSettings
+const { machine, ports, self, shards, stateFile, store } = JSON.parse(process.argv[2] ?? "{}") as HostSettings
 
 const running = new Set<number>()
 let coordinates = false
@@ -21,7 +24,7 @@ const watchLeader = Effect.flatMap(Election, ({ changes }) =>
   })
 )
 
-const cluster = electionAmong({
+const amongPeers = electionAmong({
   cluster: "bench",
   lease: undefined,
   peers: Object.fromEntries(Object.entries(ports).map(([id, port]) => [id, `http://127.0.0.1:${port}`])),
@@ -30,6 +33,13 @@ const cluster = electionAmong({
   self,
   stateFile
 })
+
+const cluster =
+  store === undefined
+    ? Layer.orDie(amongPeers)
+    : Layer.orDie(ShardCluster.layer({ name: "bench", self, store, host: "127.0.0.1" }))
+
+process.stdout.write("loaded\n")
 
 ShardKind.make({ name: "bench", shards })
   .layer({
@@ -50,5 +60,6 @@ ShardKind.make({ name: "bench", shards })
     Layer.merge(Layer.effectDiscard(Effect.forkScoped(watchLeader))),
     Layer.provide(cluster),
     Layer.launch,
+    Effect.provideService(DeathProofs, witnessIn(machine)),
     NodeRuntime.runMain
   )

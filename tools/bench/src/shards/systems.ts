@@ -3,6 +3,7 @@ import { join } from "node:path"
 import { fileURLToPath } from "node:url"
 
 import { type EngineStartError, freePorts, startPostgres } from "@coterie/tools-engines"
+import { bundleProgram } from "@coterie/tools-trials/harness/bundleProgram"
 import { tempDirectory } from "@coterie/tools-trials/harness/directories"
 import { Effect, type Scope } from "effect"
 
@@ -18,8 +19,8 @@ export interface ShardSystem {
   readonly id: string
   /** Whether one of its processes coordinates the others. */
   readonly coordinates: boolean
-  /** Starts its processes; they end with the scope. */
-  start(shards: number): Effect.Effect<ShardProcesses, EngineStartError, Scope.Scope>
+  /** Starts its processes; they end with the scope. With `areApart`, each acts as if it had a machine of its own. */
+  start(shards: number, areApart: boolean): Effect.Effect<ShardProcesses, EngineStartError, Scope.Scope>
 }
 
 const script = (name: string): string => fileURLToPath(new URL(name, import.meta.url))
@@ -39,23 +40,36 @@ const portsByName = Effect.map(
     Object.fromEntries(processNames.map((name, index) => [name, ports[index] ?? 0]))
 )
 
-/** Coterie, and Effect's own cluster over PostgreSQL. Both have their default timing. */
+const coterie = (
+  name: string,
+  id: string,
+  storeIn: (directory: string) => Effect.Effect<string | undefined, EngineStartError, Scope.Scope>
+): ShardSystem => ({
+  name,
+  id,
+  coordinates: true,
+  start: Effect.fnUntraced(function* (shards, areApart) {
+    const ports = yield* portsByName
+    const states = yield* tempDirectory("shards")
+    const machines = yield* tempDirectory("machines", "/dev/shm")
+    const store = yield* storeIn(states)
+    // From the sources, a restart would count the compilation of the modules that are loaded on demand.
+    const program = yield* bundleProgram(new URL("shardHost.ts", import.meta.url))
+    return yield* started(
+      new ShardProcesses(shards, (self) => {
+        const machine = join(machines, areApart ? self : "all")
+        const settings: HostSettings = { self, shards, ports, store, machine, stateFile: join(states, self) }
+        return [program, JSON.stringify(settings)]
+      })
+    )
+  })
+})
+
+/** Coterie, and Effect's own cluster over PostgreSQL. All have their default timing. */
 export const shardSystems: ReadonlyArray<ShardSystem> = [
-  {
-    name: "Coterie",
-    id: "coterie",
-    coordinates: true,
-    start: Effect.fnUntraced(function* (shards) {
-      const ports = yield* portsByName
-      const states = yield* tempDirectory("shards")
-      return yield* started(
-        new ShardProcesses(shards, (self) => {
-          const settings: HostSettings = { self, shards, ports, stateFile: join(states, self) }
-          return [script("shardHost.ts"), JSON.stringify(settings)]
-        })
-      )
-    })
-  },
+  coterie("Coterie", "coterie", () => Effect.undefined),
+  coterie("Coterie on SQLite", "sqlite", (directory) => Effect.succeed(`sqlite:${join(directory, "app.db")}`)),
+  coterie("Coterie on PostgreSQL", "postgres", () => Effect.map(startPostgres(), ({ url }) => url)),
   {
     name: "Effect Cluster",
     id: "effect",

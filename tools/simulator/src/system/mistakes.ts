@@ -134,14 +134,14 @@ export const mistakes = {
     wrong: "duration: Infinity,"
   },
   "false-proof-of-a-host": {
-    found: { workload: "shards", seed: 1, rule: "twoOwners" },
+    found: { workload: "shards", seed: 37, rule: "twoOwners" },
     file: "/coordinator/core/endedRuns.ts",
-    // The proof of one death counts for every host.
-    right: "deaths.get(host.proof)",
+    // The proof of one death counts for every host in the record.
+    right: "deaths.get(proof)",
     wrong: "ended.deaths.at(0)"
   },
   "host-left-out-of-record": {
-    found: { workload: "shards", seed: 1, rule: "twoOwners" },
+    found: { workload: "shards", seed: 13, rule: "twoOwners" },
     file: "/coordinator/core/hostRecord.ts",
     right: "hosts: text }",
     wrong: 'hosts: text?.split(" ").slice(0, -1).join(" ") }'

@@ -63,7 +63,6 @@ export const coordinateShards = Effect.fnUntraced(function* (
   /** The latest leadership of this node. A leadership that continues it keeps its state. */
   let latest: Leadership | undefined
   let isLeading = false
-  const coordinates = (): boolean => isLeading
   const reporting = yield* reportOwners(() => (isLeading ? latest?.state : undefined))
 
   const perform = (
@@ -105,8 +104,11 @@ export const coordinateShards = Effect.fnUntraced(function* (
 
   const driver = yield* driveCore<CoordinatorEvent, CoordinatorEffect>({
     nowMillis,
+    // The last record of a term is made while its lease is still valid, so nothing may be granted after that.
     step: (event, nowMillis) =>
-      latest === undefined ? [] : reporting(stepCoordinator(latest.state, event, nowMillis)),
+      latest === undefined || (event._tag === "Renewed" && !isLeading)
+        ? []
+        : reporting(stepCoordinator(latest.state, event, nowMillis)),
     deadlineMillis: () => (isLeading && latest ? coordinatorDeadlineMillis(latest.state) : Infinity),
     tick: { _tag: "Tick" },
     perform: (effect) => (latest === undefined ? Effect.void : perform(effect, latest))
@@ -144,8 +146,7 @@ export const coordinateShards = Effect.fnUntraced(function* (
       if (!isLeading) return undefined
       const effects = yield* driver.apply({ _tag: "Renewed", from, renewal })
       const decided = effects.find(({ _tag }) => _tag === "Answer")
-      // The last record of a term is made while its lease is still valid, and must cover every response.
-      return decided?._tag === "Answer" && (yield* isLeaseValid(lease)) && coordinates() ? decided.answer : undefined
+      return decided?._tag === "Answer" && (yield* isLeaseValid(lease)) ? decided.answer : undefined
     }),
     noteEnded: (ended) =>
       Effect.suspend(() =>

@@ -62,12 +62,12 @@ export const takeTerms = Effect.fnUntraced(function* (
       const earlier = yield* lease.grants?.earlier ?? Effect.succeed(unknownGrants)
       const isRemembered =
         !isOutranked && election.survivesRestarts === true && highest <= (earlier.smallTerm ?? Infinity)
-      const isComplete = earlier.isComplete && isRemembered
-      const unknownMillis = leaseMillis + (earlier.mayBeRestored === true ? failOverMillis : 0)
-      const hosts = isRemembered && Duration.isZero(overlap) ? earlier.holders : undefined
-      const earlierMillis =
-        hosts === "" ? 0 : Math.max(Duration.toMillis(earlier.lasting), isComplete ? 0 : unknownMillis)
-      const earlierHosts = earlierMillis === 0 ? "" : hosts
+      const { earlierHosts, earlierMillis } = earlierLeases(earlier, {
+        isRemembered,
+        overlap,
+        leaseMillis,
+        failOverMillis
+      })
       const recordedTerm = earlier.smallTerm === undefined ? undefined : Math.max(earlier.smallTerm, highest)
       const term = yield* drawTerm(lease, highest)
       highest = term
@@ -94,6 +94,27 @@ export const takeTerms = Effect.fnUntraced(function* (
     .whileLeader(lead)
     .pipe(onAnyLeader, Effect.retry({ while: isLost }), keepRunning("shards", undefined, "1 second"))
 })
+
+interface Circumstances {
+  /** False if this node has reason to think that the election has forgotten a coordinator. */
+  readonly isRemembered: boolean
+  readonly overlap: Duration.Duration
+  readonly leaseMillis: number
+  readonly failOverMillis: number
+}
+
+/** How long earlier leases may last, and who may hold them, as far as the record can be trusted. */
+const earlierLeases = (
+  earlier: EarlierGrants,
+  { failOverMillis, isRemembered, leaseMillis, overlap }: Circumstances
+): Pick<Term, "earlierHosts" | "earlierMillis"> => {
+  const hosts = isRemembered && Duration.isZero(overlap) ? earlier.holders : undefined
+  const unknownMillis = leaseMillis + (earlier.mayBeRestored === true ? failOverMillis : 0)
+  const millis = Math.max(Duration.toMillis(earlier.lasting), earlier.isComplete && isRemembered ? 0 : unknownMillis)
+  return hosts === "" || millis === 0
+    ? { earlierHosts: "", earlierMillis: 0 }
+    : { earlierHosts: hosts, earlierMillis: millis }
+}
 
 /**
  * Repeats the record once in each lease, until the scope closes or the term's last record is made. That counts down the
@@ -123,7 +144,7 @@ const keepRecord = Effect.fnUntraced(function* (
     })
   yield* save.pipe(Effect.delay(leaseMillis), Effect.forever, Effect.ignore, Effect.forkScoped)
   return {
-    recordHosts: (hosts) => Effect.catch(change({ hosts, haveAllEnded: false }, false), () => Effect.never),
+    recordHosts: (hosts) => change({ hosts, haveAllEnded: false }, false).pipe(Effect.catch(() => Effect.never)),
     recordEnd: (end) => Effect.asVoid(closingTimeout(releaseTimeout)(Effect.ignore(change(end, true))))
   } satisfies Pick<Term, "recordEnd" | "recordHosts">
 })

@@ -52,7 +52,7 @@ export const ShardsOptions = Schema.Struct({
   handOver: duration("10 seconds"),
   /**
    * How many processes the first placement waits for. Without it, the placement waits for two renewals of the shards'
-   * leases.
+   * leases, except in a lone process on SQLite or a lone agent.
    */
   expect: Schema.optionalKey(Schema.Int.check(Schema.isGreaterThan(0))),
   /**

@@ -6,13 +6,13 @@
  * runs on disk, and its next process reports them.
  */
 import { Election } from "@coterie/election"
-import type { Death } from "@coterie/election/internal/core/proofName"
+import { type Death, probationMillis } from "@coterie/election/internal/core/proofName"
 import { DeathProofs } from "@coterie/election/internal/DeathProofs"
 import { leaseClock } from "@coterie/election/internal/driveCore"
-import type { NodeId } from "@coterie/membership"
+import { Membership, type NodeId } from "@coterie/membership"
 import { closingTimeout } from "@coterie/membership/internal/closingTimeout"
 import { keepRunning } from "@coterie/membership/internal/keepRunning"
-import { Duration, Effect, Schedule, Stream, SubscriptionRef } from "effect"
+import { Duration, Effect, Latch, Schedule, Stream, SubscriptionRef } from "effect"
 
 import type { EndedRuns } from "../core/messages.ts"
 import type { ShardTiming } from "../core/timing.ts"
@@ -22,6 +22,9 @@ const topic = "shards"
 
 /** Only the newest runs can still be in a record, and all must fit one message. */
 const kept = { deaths: 256, stopped: 64 }
+
+/** A larger cluster is not asked who coordinates. */
+const askedMax = 9
 
 /** The record only saves a wait, so it must not hold up a stop. */
 const saveTimeout = Duration.millis(500)
@@ -38,17 +41,29 @@ export const offerProof = Effect.fnUntraced(function* ({ intervalMillis, leaseMi
   // Twice the election's failover. After a restore, the record of hosts names runs that died long ago.
   const validMillis = isLocal === true ? Infinity : 2 * (leaseMillis - 2 * intervalMillis)
   const proof = yield* DeathProofs.use(({ offer }) => offer({ topic, validMillis }))
+  if (proof === undefined) return { name: undefined, renew: Effect.void, noteStart: Effect.void }
   let startedAtMillis = -Infinity
-  const hold = Effect.map(nowMillis, (now) => proof?.hold(now - startedAtMillis))
+  const sinceStart = Effect.map(nowMillis, (now) => now - startedAtMillis)
+  const hold = Effect.map(sinceStart, proof.hold)
+  const hasStarted = Latch.makeUnsafe()
+  yield* hold
+  yield* hasStarted.await.pipe(
+    Effect.andThen(hasStarted.close),
+    Effect.andThen(sinceStart),
+    Effect.flatMap((millis) => Effect.delay(hold, probationMillis + 1 - millis)),
+    Effect.forever,
+    Effect.forkScoped
+  )
   return {
-    name: proof?.name,
+    name: proof.name,
     /** Run it before a response takes effect. */
-    renew: Effect.map(hold, () => proof?.renew()),
-    /** Run it before a shard starts. */
-    noteStart: Effect.andThen(
-      Effect.map(nowMillis, (now) => (startedAtMillis = now)),
-      hold
-    )
+    renew: Effect.map(hold, proof.renew),
+    /** Run it before a shard starts. For `probationMillis`, that shard is then a suspect in the death of this process. */
+    noteStart: Effect.map(nowMillis, (now) => {
+      startedAtMillis = now
+      proof.hold(0)
+      hasStarted.openUnsafe()
+    })
   }
 })
 
@@ -61,6 +76,7 @@ export const witnessRuns = Effect.fnUntraced(function* (
   tell: (to: NodeId, ended: EndedRuns) => Effect.Effect<boolean>
 ) {
   const election = yield* Election
+  const membership = yield* Membership
   const witness = yield* DeathProofs
   const nowMillis = yield* leaseClock
   const stored = yield* election.stopRecord?.read ?? Effect.succeed([])
@@ -93,11 +109,18 @@ export const witnessRuns = Effect.fnUntraced(function* (
   const report = (to: NodeId, news: Ended) =>
     tellOnce(to, news).pipe(
       Effect.repeat({ until: (isTold) => isTold, schedule: Schedule.exponential("10 millis", 1.5) }),
-      Effect.timeoutOption(leaseMillis)
+      Effect.timeoutOption(leaseMillis),
+      Effect.asVoid
     )
+  // A process that has just restarted learns who leads only with the next heartbeat, so until then it tries all members.
+  const reportToAll = Effect.fnUntraced(function* (news: Ended) {
+    const members = news.deaths.length > 0 ? yield* membership.members : []
+    if (members.length > 0 && members.length <= askedMax)
+      yield* Effect.raceAll(members.map(({ id }) => report(id, news)))
+  })
   yield* Stream.zipLatest(election.confirmedChanges ?? election.changes, SubscriptionRef.changes(ended)).pipe(
     Stream.switchMap(([{ leader }, news]) =>
-      leader === undefined ? Stream.empty : Stream.fromEffect(report(leader, news))
+      Stream.fromEffect(leader === undefined ? reportToAll(news) : report(leader, news))
     ),
     Stream.runDrain,
     keepRunning("shards"),

@@ -61,14 +61,15 @@ const isOutageTime = (time: Duration.Duration, lease: Duration.Duration): boolea
 export const clusterOptions = {
   ...placeOptions,
   /**
-   * How long the coordinator may be unreachable, 500 ms to 1 day. It must be the same in every process. A dead
-   * process's shards start elsewhere after about twice this time. Default 4 s, and 15 s with `kubernetes:`.
+   * How long the coordinator may be unreachable, 500 ms to 1 day. It must be the same in every process. A lost
+   * process's shards start elsewhere after about twice this time, or at once if its machine proves its death. Default 4
+   * s, and 15 s with `kubernetes:`.
    */
   lease: Schema.optionalKey(Time),
   /**
    * How long shards keep running while the store is down, above `lease` and up to 1 day. It must be the same in every
-   * process. **After all processes have crashed, no shard runs for this long.** Without it, shards stop after about
-   * twice `lease`.
+   * process. **After all processes were lost with their machines, no shard runs for this long.** Without it, shards
+   * stop after about twice `lease`.
    */
   storeOutage: Schema.optionalKey(Time),
   /**

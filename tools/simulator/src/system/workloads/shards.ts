@@ -19,6 +19,7 @@ import { Client } from "./shards/Client.ts"
 import { Ledger } from "./shards/Ledger.ts"
 import type { Member, Shards } from "./shards/Member.ts"
 import { runShard, stateOf } from "./shards/owner.ts"
+import { strandHosts } from "./shards/strandHosts.ts"
 
 const shardCount = 5
 
@@ -36,6 +37,7 @@ const workload = (isOperated: boolean): Workload<typeof Api> => ({
     const { handOverMillis, hasState, leaseMillis } = settings
     const target = { hosts, leaseMillis, hasStore: leaseName !== undefined, restoresLive: false }
     const operations = isOperated ? new Operations(world, target) : undefined
+    if (world.seed % 3 === 1) void strandHosts(world, leader, leaseMillis)
     const shared = { ...settings, keys, ledger: new Ledger(world.addServer("database")), probes: new Map() }
     const events: Array<HistoryEvent> = []
     const trials = watchTrials()

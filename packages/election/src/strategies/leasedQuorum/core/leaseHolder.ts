@@ -50,7 +50,7 @@ export const renew = (state: LeasedQuorumState, role: Holder, nowMillis: number)
   const message = request(state, "renew", role.epoch, nowMillis)
   const [next, verdict] = vote(state, state.self, withHolders(state, state.self, message), nowMillis)
   const renewed = verdict === "granted" ? extended(next, role, state.self, nowMillis) : role
-  const sent = sendAll(state, message).map((send) => ({ ...send, message: withHolders(state, send.to, message) }))
+  const sent = sendAll(state, message).map(({ _tag, to }) => ({ _tag, to, message: withHolders(state, to, message) }))
   return [{ ...next, role: renewed }, [...persisted(state, next), ...sent]]
 }
 

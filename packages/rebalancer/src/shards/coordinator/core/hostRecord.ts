@@ -84,7 +84,7 @@ export const updateRecord = ({ effects, nowMillis, state }: CoordinatorTurn): vo
 export const noteRecorded = (turn: CoordinatorTurn): void => {
   const { record, spaces } = turn.state
   const waiting = [...spaces.values()]
-    .flatMap(({ hosts }) => [...hosts.values()])
+    .flatMap(({ hosts }) => Array.from(hosts.values()))
     .filter((host) => host.incoming.size > 0 && !isRecorded(turn.state, host))
   record.covered = runsIn(record.text)
   record.write = "done"
