@@ -16,7 +16,7 @@ it.effect("a link that works is watched again only after further failed probes, 
     let requests = 0
     const ask = ({ origin }) => Effect.sync(() => (requests++, { body: `etcd_server_id{server_id="${origin}"} 1\n` }))
     const watchLinks = makeWatchLinks({ http: { ask } })
-    const isWatched = Effect.fnUntraced(function* (younger) {
+    const isWatched = Effect.fnUntraced(function* (younger: Parameters<typeof follower>[2]) {
       requests = 0
       const running = [follower("a", "b", younger), follower("b", "a", { uptimeSeconds: 9000 })]
       const watching = yield* Effect.forkChild(watchLinks({ leader: { id: "c" }, running }, Duration.seconds(3)))

@@ -18,7 +18,7 @@ const names = ["n1", "n2", "n3"]
 const successors = ["n2", "n3"]
 
 /** n1 leads from far away. All ports of the engine send a handover to `sent`, and then wait for `answered`. */
-const makeEngine = Effect.fnUntraced(function* ({ failsTransfers = false, ...fault }) {
+const makeEngine = Effect.fnUntraced(function* ({ failsTransfers = false, ...fault }: { failsTransfers?: boolean }) {
   const options = {
     groups: { default: { leader: "n1", voters: names } },
     rtt: (...ends) => (ends.includes("n1") ? 256 : 20)
@@ -83,14 +83,14 @@ const makeEngine = Effect.fnUntraced(function* ({ failsTransfers = false, ...fau
 })
 
 /** The agents are paused, so that placement waits for `resume`. */
-const startAgents = Effect.fnUntraced(function* ({ mode = "advise" }, fault = {}) {
+const startAgents = Effect.fnUntraced(function* ({ mode = "advise" }: { mode?: string }, fault = {}) {
   const network = yield* makeSwimMemoryNetwork
   const stateFolder = yield* temporaryFolder
   const together = yield* stopTogether
   const engine = yield* makeEngine(fault)
   const program = makeAgent([...builtInFeatures, engine.feature])
   const keys = [newSwimKey()]
-  const start = Effect.fnUntraced(function* (id) {
+  const start = Effect.fnUntraced(function* (id: string) {
     const config = yield* program.configFrom({
       cluster: "test",
       node: { id, stateFolder },
@@ -127,7 +127,14 @@ const startAgents = Effect.fnUntraced(function* ({ mode = "advise" }, fault = {}
   return { ...engine, beginTurn, n1, request, run, turns: Context.get(n3, Turns) }
 })
 
-const entrances = [
+interface Entrance {
+  readonly name: string
+  readonly mode?: string
+  readonly accepts?: ReadonlyArray<string>
+  readonly begin: (agents: Effect.Success<ReturnType<typeof startAgents>>) => Effect.Effect<string>
+}
+
+const entrances: ReadonlyArray<Entrance> = [
   { name: "a transfer at the leader's agent", begin: ({ n1, run }) => run("leader default --transfer n2", n1) },
   { name: "a transfer at another agent", begin: ({ run }) => run("leader default --transfer n2") },
   {
@@ -161,7 +168,8 @@ const faults = {
 
 describe.each(entrances)("$name", (entrance) => {
   const { accepts = [], begin } = entrance
-  const sentAfter = (agents) => Effect.as(Effect.andThen(begin(agents), Effect.sleep("15 seconds")), agents.sent)
+  const sentAfter = (agents: Parameters<Entrance["begin"]>[0]) =>
+    Effect.as(Effect.andThen(begin(agents), Effect.sleep("15 seconds")), agents.sent)
 
   it.effect("hands over, names its cause in the history, and keeps a restart of the successor waiting", () =>
     Effect.gen(function* () {

@@ -14,12 +14,16 @@ import { Health } from "../../../../src/Health.ts"
 const moved = () => Effect.succeed({ _tag: "Moved", leader: "n2" })
 
 /** Moves a group, while `Turns` refuses so many times. */
-const moveAfter = Effect.fnUntraced(function* (refusals, move, state = "Serving") {
-  const guard = (_, step) =>
+const moveAfter = Effect.fnUntraced(function* (
+  refusals: number,
+  move: (groups: object) => Effect.Effect<unknown, Error>,
+  state = "Serving"
+) {
+  const guard = (_, step: Effect.Effect<void>) =>
     Effect.suspend(() => (refusals-- > 0 ? Effect.fail(new InTurn({ detail: "unknown" })) : step))
   const { groups, passedOver } = yield* Effect.provideContext(
     placedGroups({ transferLeadership: moved, stepDown: moved }, Duration.seconds(25)),
-    Context.make(Turns, { guard }).pipe(
+    Context.make(Turns, { guard } as never).pipe(
       Context.add(Groups, { observer: { noteHandOver: () => Effect.succeed(() => Effect.void) } }),
       Context.add(Overrides, { current: Effect.succeed(nothingDecided) }),
       Context.add(Health, { drainState: Effect.succeed({ _tag: state }) }),
