@@ -3,6 +3,7 @@ import { Election } from "@coterie/election"
 import { witnessIn } from "@coterie/election/-/src/deaths/machineWitness.ts"
 import { DeathProofs } from "@coterie/election/internal/DeathProofs"
 import { electionAmong } from "@coterie/election/internal/electionAmong"
+import type { Membership, PeerCalls } from "@coterie/membership"
 import { ShardKind } from "@coterie/rebalancer"
 import { ShardCluster } from "@coterie/rebalancer/ShardCluster"
 import { NodeRuntime } from "@effect/platform-node"
@@ -34,7 +35,7 @@ const amongPeers = electionAmong({
   stateFile
 })
 
-const cluster =
+const cluster: Layer.Layer<Election | Membership | PeerCalls> =
   store === undefined
     ? Layer.orDie(amongPeers)
     : Layer.orDie(ShardCluster.layer({ name: "bench", self, store, host: "127.0.0.1" }))

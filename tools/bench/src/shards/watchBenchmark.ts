@@ -55,7 +55,7 @@ const until = (isTrue: () => boolean | Promise<boolean>): Promise<void> =>
 /** The time of each save, in ms. */
 export const timeSaves = Effect.fnUntraced(function* (program: WatchedProgram, saves: number) {
   // Users run the built packages. Node would compile the sources anew after each save.
-  execFileSync("npm", ["run", "--silent", "build"], { cwd: root, stdio: "ignore" })
+  execFileSync("npm", ["run", "--silent", "build"], { cwd: root, encoding: "utf8" })
   const directory = yield* tempDirectory("watch")
   const [port = 0, peerPort = 0] = yield* Effect.promise(() => freePorts(2))
   const file = join(directory, "program.mts")
