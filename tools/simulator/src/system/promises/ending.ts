@@ -58,8 +58,11 @@ const closeMillis = 2000
  */
 export const checkStopping = (process: Process, { leaseMillis, stopMillis }: Scenario<never>): void => {
   const { awakeMillis, handles, hasSettled, host, name, terminated, world } = process
-  const limitMillis = hasSettled ? stopMillis + closeMillis + goodbyeMillis + leaseMillis : stopMillis
-  if (terminated === undefined || (awakeMillis - terminated.awakeMillis) * host.clockRate < limitMillis + 50) return
+  if (terminated === undefined) return
+  // Node cannot exit while a write hangs.
+  const stallMillis = Math.max(0, host.disk.stalledUntilMillis - terminated.atMillis) * host.clockRate
+  const limitMillis = hasSettled ? stopMillis + closeMillis + goodbyeMillis + leaseMillis + stallMillis : stopMillis
+  if ((awakeMillis - terminated.awakeMillis) * host.clockRate < limitMillis + 50) return
   const left = [...handles].map(({ description }) => description).join(", ")
   if (hasSettled) world.violate("leftBehind", `${name} has stopped, but is kept alive by ${left}`)
   else world.violate("slowStop", `${name} has not stopped within ${stopMillis} ms; it has ${left}`)

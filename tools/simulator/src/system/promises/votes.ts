@@ -76,6 +76,17 @@ export class VoteHistory {
     // A vote that returns to its zone is added first.
     const hasZones = world.hosts.some(({ zone }) => zone !== undefined)
     if (next.voters.length > this.#wanted + Number(hasZones)) world.violate("tooManyVoters", change)
+    // If each new majority is an old one too, it has a copy of every confirmed text.
+    const majorityOf = ({ length }: ReadonlyArray<string>) => Math.floor(length / 2) + 1
+    if (majorityOf(next.voters) < majorityOf(voters) || next.voters.some((id) => !voters.includes(id)))
+      this.#checkCopies(change)
+    this.#registryTerm.beforeList = this.#registryTerm.polled
+    this.latest = next
+  }
+
+  #checkCopies(change: string): void {
+    const world = this.#world
+    const { voters } = this.latest
     for (const [note, entries] of this.#confirmed) {
       const copies = this.#voters().filter((host) => read(host, files[note])?.includes(entries) === true)
       if (2 * copies.length <= voters.length)
@@ -85,7 +96,5 @@ export class VoteHistory {
     const rewritten = this.#voters().filter((host) => registryTermAt(host) > this.#registryTerm.beforeList)
     if (2 * rewritten.length <= voters.length)
       world.violate("notCopied", `${change}, before the registry was written to a majority of them`)
-    this.#registryTerm.beforeList = this.#registryTerm.polled
-    this.latest = next
   }
 }
