@@ -136,7 +136,7 @@ const explain = (
     return unreachable(`the agent at ${endpoint} is starting or stopping; try again in a moment`)
   if (error._tag === "HttpClientError" || error._tag === "SchemaError")
     return unreachable(
-      `${endpoint} did not answer with this version's API; is it a Coterie agent? A program with runShards supports only the commands shards, shard, entities and entity`
+      `${endpoint} did not answer with this version's API; is it a Coterie agent? The port ops of a program with shards supports only the commands shards, shard, entities and entity`
     )
   return new CliFailure({ code: exitCodeOf(error), detail: error.message })
 }

@@ -202,7 +202,7 @@ const handlerOf = <Handled>({ handlers = {} }: Entity<Handlers>, { name }: Metho
 
 const overdue: NoAnswer = { _tag: "Unknown", code: "ownerLost", detail: "its entity was closed during the call" }
 
-const outlasted = "it outlasted its caller by handOver"
+const outlasted = "it was still running handOver after its call or alarm had been given up"
 
 /** `serveAlarms` notes the failures of alarms. */
 const noteFailure = (failures: Failures, { key, method }: RunningCall, clock: Clock.Clock, thrown: unknown): void => {
