@@ -15,24 +15,24 @@ const isMembers = (value: unknown): value is Members =>
 
 const isList = (value: unknown): value is ReadonlyArray<unknown> => Array.isArray(value)
 
-/** An object in which one of these has changed is another object. */
-const identifying = ["_tag", "id", "key"]
+/** An object that had one of these, and has changed it, is another object. The top is always the same key's state. */
+const identifying = { top: ["_tag"], below: ["_tag", "id", "key"] }
 
-const isOther = (known: Members, next: Members): boolean =>
-  identifying.some((name) => typeof known[name] !== "object" && known[name] !== next[name])
+const isOther = (known: Members, next: Members, names: ReadonlyArray<string>): boolean =>
+  names.some((name) => name in known && typeof known[name] !== "object" && known[name] !== next[name])
 
 /** Returns `next` with the fields that `stored` has and `known` lacks. All three are JSON. */
-export const keepUnknown = (stored: unknown, known: unknown, next: unknown): unknown => {
+export const keepUnknown = (stored: unknown, known: unknown, next: unknown, names = identifying.top): unknown => {
   if (isList(stored) && isList(known) && isList(next) && stored.length === known.length)
     return originsOf(known, next).map((origin, index) =>
-      origin === undefined ? next[index] : keepUnknown(stored[origin], known[origin], next[index])
+      origin === undefined ? next[index] : keepUnknown(stored[origin], known[origin], next[index], identifying.below)
     )
-  if (!isMembers(stored) || !isMembers(known) || !isMembers(next) || isOther(known, next)) return next
+  if (!isMembers(stored) || !isMembers(known) || !isMembers(next) || isOther(known, next, names)) return next
   const isIn = Object.hasOwn
   return Object.fromEntries([
     ...Object.entries(next).map(([name, value]) => [
       name,
-      isIn(stored, name) && isIn(known, name) ? keepUnknown(stored[name], known[name], value) : value
+      isIn(stored, name) && isIn(known, name) ? keepUnknown(stored[name], known[name], value, identifying.below) : value
     ]),
     ...Object.entries(stored).filter(([name]) => !isIn(known, name) && !isIn(next, name))
   ])

@@ -11,6 +11,9 @@ it.each([
   ["but not a field that the update has removed", { a: 1, b: { x: 1 }, x: 2 }, { a: 1 }, { a: 1, x: 2 }],
   ["but not in another member of a union", { _tag: "A", x: 1 }, { _tag: "B" }, { _tag: "B" }],
   ["but not in an object with another id", [{ id: 1, x: 1 }], [{ id: 2 }], [{ id: 2 }]],
+  ["at the top, whose key or id has changed", { id: 1, key: "a", x: 1 }, { id: 2 }, { id: 2, x: 1 }],
+  ["in an object that gets an id", { a: { x: 1 } }, { a: { id: 1 } }, { a: { id: 1, x: 1 } }],
+  ["in a record that gets an entry called _tag", { a: { x: 1 } }, { a: {}, _tag: {} }, { a: { x: 1 }, _tag: {} }],
   [
     "in a queue that moves on",
     [
