@@ -145,10 +145,8 @@ export class KeptState<A> {
   #next(base: Snapshot<A>, value: Option.Option<A>): Snapshot<A> | undefined {
     if (Option.isNone(value)) return base.row && { state: this.#initial, row: undefined }
     const state = this.#codec.encode(value.value, base.state)
-    const isSame = state.text === base.state.text
-    if (base.row === undefined && isSame && value.value === base.state.value) return undefined
+    if (state.text === base.state.text && (base.row !== undefined || value.value === base.state.value)) return undefined
     const alarmAt = this.#deadlineOf(state, base.row?.alarmAt)
-    if (base.row !== undefined && isSame && alarmAt === base.row.alarmAt) return undefined
     this.#highestVersion = Math.max(this.#highestVersion, versionOf(base)) + 1
     return { state, row: { state: state.text, version: this.#highestVersion, alarmAt } }
   }

@@ -1,6 +1,6 @@
 // @effect-diagnostics effectFnImplicitAny:off missingEffectContext:off missingEffectError:off
 import { assert, describe, it } from "@effect/vitest"
-import { Clock, Effect, Exit, Fiber, Logger, Schema } from "effect"
+import { Clock, Effect, Exit, Fiber, Logger, Schema, SchemaTransformation } from "effect"
 import { Rpc, RpcGroup } from "effect/rpc"
 import { TestClock } from "effect/testing"
 
@@ -97,6 +97,18 @@ describe("an entity's state", () => {
     assert.deepStrictEqual(yield* stateOf("bob"), { count: 1 })
   })
 
+  test("is not written by an update in the build that changes nothing", function* () {
+    const options = { members: (state) => Effect.as(state.update(add(0)), {}) }
+    const first = yield* startEntities(options)
+    yield* Effect.andThen(
+      first.run("ann", (state) => state.update(add(1))),
+      first.stop
+    )
+    const before = yield* rowOf("ann")
+    yield* (yield* startEntities(options)).countOf("ann")
+    assert.deepStrictEqual(yield* rowOf("ann"), before)
+  })
+
   test("is not stored if it does not fit its schema, or could not be loaded again", function* () {
     const { run } = yield* startEntities({ schema: Schema.Struct({ text: Schema.String }), initial: { text: "" } })
     const refusal = (text) => Effect.flip(run("ann", (state) => state.update(() => ({ text }))))
@@ -145,11 +157,15 @@ describe("beside another release", () => {
 
   test("a field that a schema has migrated does not come back", function* () {
     yield* storeAs(Schema.Json, { total: 4 })
-    const Count = Schema.Struct({ count: Schema.Int })
-    const schema = Count.pipe(Schema.encodeKeys({ count: "total" }), (Old) => Schema.Union([Count, Old]))
+    const migration = SchemaTransformation.transform({
+      decode: ({ count, total }) => ({ count: total ?? count }),
+      encode: ({ count }) => ({ count })
+    })
+    const Either = Schema.Struct({ count: Schema.optionalKey(Schema.Int), total: Schema.optionalKey(Schema.Int) })
+    const schema = Either.pipe(Schema.decodeTo(Counter, migration))
     const { countOf, run } = yield* startEntities({ schema })
     yield* run("ann", (state) => state.update(add(1)))
-    assert.strictEqual(yield* countOf("ann"), 5)
+    assert.deepStrictEqual([yield* countOf("ann"), yield* stateOf("ann")], [5, { count: 5 }])
   })
 
   test("a row that does not decode fails only its own key, and the message names the field", function* () {
@@ -198,6 +214,42 @@ describe("a stored deadline", () => {
   test("rings when a fiber of the entity has set it", function* () {
     yield* (yield* startEntities({ members: later })).countOf("ann")
     assert.strictEqual(yield* countAfter("5 seconds"), 1)
+  })
+
+  test("rings when a finalizer of an idle entity has set it", function* () {
+    const leaving = (state) =>
+      Effect.as(
+        Effect.addFinalizer(() => (state.current.count === 0 ? setIn(1000)(state) : Effect.void)),
+        ringing(state)
+      )
+    yield* (yield* startEntities({ members: leaving })).countOf("ann")
+    assert.strictEqual(yield* countAfter("70 seconds"), 1)
+  })
+
+  test("rings within a minute when a clock that was behind at its update is corrected", function* () {
+    const real = yield* Clock.Clock
+    let behindMillis = 0
+    const millis = () => real.currentTimeMillisUnsafe() - behindMillis
+    const clock = { ...real, currentTimeMillisUnsafe: millis, currentTimeMillis: Effect.sync(millis) }
+    const { countOf, run } = yield* Effect.provideService(startEntities({ members }), Clock.Clock, clock)
+    yield* Effect.delay(countOf("ann"), "1 second")
+    behindMillis = 3_600_000
+    yield* Effect.delay(run("ann", setIn(3_600_000)), "1 second")
+    yield* Effect.sleep("1 second")
+    behindMillis = 0
+    assert.strictEqual(yield* countAfter("1 minute"), 1)
+  })
+
+  test("of 0 is kept by a release that has no alarm", function* () {
+    const newer = yield* startEntities({
+      members: () => Effect.succeed({ alarmAt: () => 0, alarm: () => Effect.void })
+    })
+    yield* Effect.andThen(
+      newer.run("ann", (state) => state.update(add(1))),
+      newer.stop
+    )
+    yield* (yield* startEntities()).countOf("ann")
+    assert.isDefined((yield* rowOf("ann")).alarmAt)
   })
 
   test("is kept by a release that has no alarm, also in its build", function* () {

@@ -80,6 +80,7 @@ export class WakeUps {
   readonly #timer: Alarm
   /** While a load runs: the keys whose deadline has changed since it began. */
   #changed: Set<string> | undefined
+  #completeUntilMillis = Infinity
   #isStopped = false
 
   constructor(clock: Clock.Clock, places: AlarmPlaces, wake: Wake) {
@@ -87,6 +88,11 @@ export class WakeUps {
     this.#places = places
     this.#wake = wake
     this.#timer = makeAlarm(clock, (nowMillis) => this.#startDue(nowMillis))
+  }
+
+  /** No deadline up to this time has been left out, in the last load or since, whatever the clock has shown. */
+  get completeUntilMillis(): number {
+    return this.#completeUntilMillis
   }
 
   /** The key's deadline, if it is within the horizon. */
@@ -130,6 +136,7 @@ export class WakeUps {
   /** Says whether a load is running. */
   setLoading(isLoading: boolean): void {
     this.#changed = isLoading ? new Set() : undefined
+    if (isLoading) this.#completeUntilMillis = this.#clock.currentTimeMillisUnsafe() + horizonMillis
   }
 
   /** Starts no further alarm. */
@@ -142,6 +149,7 @@ export class WakeUps {
   #set(key: string, given: number, source: Source, lane?: Lane): void {
     const nowMillis = this.#clock.currentTimeMillisUnsafe()
     const atMillis = given <= nowMillis + horizonMillis ? given : Infinity
+    if (atMillis !== given) this.#completeUntilMillis = Math.min(this.#completeUntilMillis, given)
     let wakeUp = this.#byKey.get(key)
     if (this.#isStopped || (wakeUp === undefined ? atMillis === Infinity : isPaused(wakeUp))) return
     if (wakeUp === undefined) {

@@ -197,14 +197,14 @@ export const serveAlarms = Effect.fnUntraced(function* <Handlers>({
     )
   }
   const loadOnce = Effect.gen(function* () {
-    const until = DateTime.toDate(DateTime.add(yield* DateTime.now, { milliseconds: horizonMillis }))
+    wakeUps.setLoading(true)
+    const until = DateTime.toDate(DateTime.makeUnsafe(wakeUps.completeUntilMillis))
     let count = 0
     // Their deadlines may have come within the horizon, and need not be stored.
     for (const { deadlineMillis, key, state } of table.all()) {
       if (state === "live" && deadlineMillis !== undefined) wakeUps.noLaterThan(key, deadlineMillis)
       if (++count % rowsPerTurn === 0) yield* Effect.yieldNow
     }
-    wakeUps.setLoading(true)
     const stillVain: Vain = new Map()
     let mistake: unknown
     for (const row of yield* Effect.timeout(Effect.scoped(load(until)), timeoutMillis)) {
@@ -223,7 +223,6 @@ export const serveAlarms = Effect.fnUntraced(function* <Handlers>({
   })
   const keepLoading = Effect.gen(function* () {
     for (let failed = 0; ;) {
-      const loadedMillis = clock.currentTimeMillisUnsafe()
       failed = yield* Effect.matchCauseEffect(Effect.onError(loadOnce, reportDefects), {
         onSuccess: () => Effect.succeed(0),
         onFailure: (cause) =>
@@ -238,7 +237,7 @@ export const serveAlarms = Effect.fnUntraced(function* <Handlers>({
       if (failed > 0) yield* Effect.sleep(share * pauseMillis(failed))
       else
         for (let left = horizonMillis / 2; left > 0; left -= clockCheckMillis) {
-          if (clock.currentTimeMillisUnsafe() > loadedMillis + horizonMillis / 2) break
+          if (clock.currentTimeMillisUnsafe() > wakeUps.completeUntilMillis - horizonMillis / 2) break
           yield* Effect.sleep(share * clockCheckMillis)
         }
     }

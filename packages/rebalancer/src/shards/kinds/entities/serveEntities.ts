@@ -105,7 +105,9 @@ const serveEntities = Effect.fnUntraced(function* (
         shard: sources.shard,
         build: build(key),
         alarmOf: sources.alarmOf,
-        onChange: () => (wakeUps !== undefined && entity.state === "live" ? noteDeadline(wakeUps, entity) : undefined),
+        // Also while it closes, because a finalizer or a last write can still store a deadline.
+        onChange: () =>
+          wakeUps !== undefined && entity.state !== "building" ? noteDeadline(wakeUps, entity) : undefined,
         onBroken: () => discard(entity)
       })
     },

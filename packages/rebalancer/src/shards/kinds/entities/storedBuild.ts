@@ -13,8 +13,11 @@ const undecided = 0
 /** The range of a `Date`. */
 const millisMax = 8.64e15
 
-const storable = (millis: number): number | undefined =>
-  millis === Infinity ? undefined : Math.max(-millisMax, Math.min(Math.ceil(millis), millisMax))
+const storable = (millis: number): number | undefined => {
+  if (millis === Infinity) return undefined
+  const whole = Math.max(-millisMax, Math.min(Math.ceil(millis), millisMax))
+  return whole === undecided ? undecided + 1 : whole
+}
 
 interface StoredBuild<Handlers> {
   readonly key: string
