@@ -9,8 +9,11 @@ export interface OfferedProof {
   readonly name: string
   /** Call it whenever a lease is granted or renewed, before the run relies on that. */
   readonly renew: () => void
-  /** Says for how long the run has held its lease, or with undefined that it holds none. It sets `Death.wasSettled`. */
-  readonly hold: (heldMillis: number | undefined) => void
+  /**
+   * Says for how long the run has held its lease, or with undefined that it holds none. It sets `Death.wasSettled`.
+   * `isRetrying` says that the previous holder died on probation, and sets `Death.isRepeated`.
+   */
+  readonly hold: (heldMillis: number | undefined, isRetrying?: boolean) => void
 }
 
 /** What a process can prove about the others on its machine, and lets them prove. No method fails. */

@@ -57,7 +57,8 @@ export const witnessIn = (directory: string): Witness => {
     return {
       name: socket.name,
       renew: () => socket.touch(nowMillis()),
-      hold: (heldMillis = 0) => socket.settle(heldMillis >= probationMillis)
+      hold: (heldMillis = 0, wasRetrying = false) =>
+        socket.mark({ wasSettled: heldMillis >= probationMillis, wasRetrying })
     }
   }, onRealTime)
 

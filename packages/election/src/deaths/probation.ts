@@ -6,13 +6,13 @@ export const makeProbation = (proof: OfferedProof | undefined) => {
   let endsAtMillis: number | undefined
   let isSettled = false
   return {
-    /** Call it after each step of the election, before anything is sent. */
-    note: (isHolding: boolean, nowMillis: number): void => {
+    /** Call it after each step of the election, before anything is sent. `isRetrying` is that of `hold`. */
+    note: (isHolding: boolean, nowMillis: number, isRetrying = false): void => {
       if (proof === undefined) return
       endsAtMillis = isHolding ? (endsAtMillis ?? nowMillis + probationMillis) : undefined
       isSettled = nowMillis >= (endsAtMillis ?? Infinity)
       const heldMillis = isSettled ? probationMillis : 0
-      proof.hold(isHolding ? heldMillis : undefined)
+      proof.hold(isHolding ? heldMillis : undefined, isHolding && isRetrying)
     },
     /** When the election must take a step for this, or infinity. */
     dueAtMillis: (): number => (isSettled ? Infinity : (endsAtMillis ?? Infinity))

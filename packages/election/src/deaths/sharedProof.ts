@@ -15,13 +15,14 @@ export const shareProof = Effect.fnUntraced(function* (
   const witness = yield* DeathProofs
   const proof = yield* witness.offer(terms)
   if (proof === undefined) return { ...witness, offer: () => Effect.undefined, forget }
-  const young = new Set<object>()
+  /** For each lease on probation, whether it is a retry. */
+  const young = new Map<object, boolean>()
   const offer = Effect.sync(() => {
     const user = {}
-    const hold = (heldMillis: number | undefined): void => {
-      if (heldMillis !== undefined && heldMillis < probationMillis) young.add(user)
+    const hold = (heldMillis: number | undefined, isRetrying = false): void => {
+      if (heldMillis !== undefined && heldMillis < probationMillis) young.set(user, isRetrying)
       else young.delete(user)
-      proof.hold(young.size > 0 ? 0 : probationMillis)
+      proof.hold(young.size > 0 ? 0 : probationMillis, young.values().some(Boolean))
     }
     return { ...proof, hold }
   })

@@ -10,8 +10,8 @@
  * - A socket that a living process is closing: it removes the file first, and the file must outlast the refusal.
  * - A file of another user: the directory must be ours, and closed to others.
  *
- * A file's modification time is the run's last renewal, and its sticky bit says that the run's lease is settled. The
- * calls are synchronous, because tmpfs never waits for a disk.
+ * A file's modification time is the run's last renewal, and two bits of its mode describe the run's lease. The calls
+ * are synchronous, because tmpfs never waits for a disk.
  */
 import { randomBytes } from "node:crypto"
 import * as fs from "node:fs"
@@ -21,10 +21,12 @@ import { proofName, type ProofTerms, type Remains, validMillisOf } from "./core/
 
 const tmpfsMagic = 0x01_02_19_94
 
-const stickyBit = 0o1000
+const plainMode = 0o600
+const settledBit = 0o1000
+const retryingBit = 0o100
 
 /** What a run has recorded in its file. */
-type Marks = Pick<Remains, "renewedAtMillis" | "wasSettled">
+type Marks = Required<Pick<Remains, "renewedAtMillis" | "wasRetrying" | "wasSettled">>
 
 /** The ending of a socket that does not listen yet. */
 export const unreadySuffix = ".new"
@@ -52,9 +54,9 @@ const marksOf = (directory: string, proof: string): Marks | undefined => {
   if (validMillisOf(proof) === undefined) return undefined
   const stats = attempt(() => fs.lstatSync(`${directory}/${proof}`, { bigint: true, throwIfNoEntry: false }))
   const isGenuine = stats?.isSocket() === true && proof.endsWith(placeOf(stats)) && isPrivate(directory)
-  return isGenuine
-    ? { renewedAtMillis: Number(stats.mtimeMs), wasSettled: (Number(stats.mode) & stickyBit) !== 0 }
-    : undefined
+  if (!isGenuine) return undefined
+  const has = (bit: number): boolean => (Number(stats.mode) & bit) !== 0
+  return { renewedAtMillis: Number(stats.mtimeMs), wasSettled: has(settledBit), wasRetrying: has(retryingBit) }
 }
 
 export const listFiles = (directory: string): ReadonlyArray<string> =>
@@ -71,7 +73,7 @@ export const removeFile = (directory: string, name: string): boolean =>
 export interface OwnSocket {
   readonly name: string
   readonly touch: (nowMillis: number) => void
-  readonly settle: (isSettled: boolean) => void
+  readonly mark: (marks: Omit<Marks, "renewedAtMillis">) => void
   readonly close: () => void
 }
 
@@ -91,17 +93,18 @@ export const openSocket = (directory: string, terms: ProofTerms): OwnSocket | un
     server.on("error", ignore).listen({ path: unready, exclusive: true }).unref()
     if (!server.listening) return undefined
     const ready = proofName(terms, `${random}${placeOf(fs.lstatSync(unready, { bigint: true }))}`)
+    fs.chmodSync(unready, plainMode)
     fs.renameSync(unready, `${directory}/${ready}`)
     return ready
   })
   if (name === undefined) return void server.close()
-  let wasSettled = false
+  let lastMode = plainMode
   return {
     name,
-    settle: (isSettled) => {
-      if (isSettled !== wasSettled)
-        attempt(() => fs.chmodSync(`${directory}/${name}`, 0o600 | (isSettled ? stickyBit : 0)))
-      wasSettled = isSettled
+    mark: ({ wasRetrying, wasSettled }) => {
+      const mode = plainMode | (wasSettled ? settledBit : 0) | (wasRetrying ? retryingBit : 0)
+      if (mode !== lastMode) attempt(() => fs.chmodSync(`${directory}/${name}`, mode))
+      lastMode = mode
     },
     touch: (nowMillis) => attempt(() => fs.lutimesSync(`${directory}/${name}`, nowMillis / 1000, nowMillis / 1000)),
     close: () => {

@@ -48,7 +48,8 @@ export const virtualWitness = (process: VirtualProcess): Witness => {
           return {
             name,
             renew: () => void (socket.renewedAtMillis = nowMillis()),
-            hold: (heldMillis = 0) => void (socket.wasSettled = heldMillis >= probationMillis)
+            hold: (heldMillis = 0, wasRetrying = false) =>
+              void Object.assign(socket, { wasSettled: heldMillis >= probationMillis, wasRetrying })
           }
         }),
         ({ name }) => Effect.sync(() => isAlive(name) && machine.remove(name))

@@ -190,6 +190,58 @@ describe("in a store", () => {
     })
   )
 
+  /** The task of `a` ends its process, which restarts after a second. Returns how often that happens until `b` leads. */
+  const crashesOfLeader = Effect.fnUntraced(function* (system, layout) {
+    const store = { ...Context.get(yield* Layer.build(LeaseStore.layerMemory), LeaseStore), system }
+    const elections = new Map()
+    const layer = (self) =>
+      Layer.effectDiscard(Election.useSync((election) => elections.set(self, election))).pipe(
+        Layer.provide(LeaseElection.layer({ self })),
+        Layer.provide(Layer.succeed(LeaseStore, store))
+      )
+    const cluster = yield* TestCluster.make({ layer, nodes: ["a", "b"], stopped: ["b"], ...layout })
+    yield* Effect.all([cluster.until(elections.get("a").isLeader), cluster.start("b"), cluster.advance(100)])
+    let crashes = 0
+    while (crashes < 20 && !(yield* elections.get("b").isLeader)) {
+      if (yield* elections.get("a").isLeader) {
+        crashes++
+        yield* Effect.all([cluster.kill("a"), cluster.advance(1000), cluster.start("a")])
+      }
+      yield* cluster.advance(100)
+    }
+    return crashes
+  })
+
+  for (const [system, machines] of [
+    ["postgres", {}],
+    ["postgres", { a: "m", b: "m" }],
+    ["sqlite", { a: "m", b: "m" }]
+  ] as const)
+    it.effect(
+      `a leader that keeps crashing loses the lease to a healthy process (${system}, ${JSON.stringify(machines)})`,
+      quietly(function* () {
+        assert.oneOf(yield* crashesOfLeader(system, { machines }), [2, 3])
+      })
+    )
+
+  it.effect(
+    "the only process on SQLite leads at once after each of many crashes",
+    quietly(function* () {
+      const store = { ...Context.get(yield* Layer.build(LeaseStore.layerMemory), LeaseStore), system: "sqlite" }
+      let election
+      const layer = (self) =>
+        Layer.effectDiscard(Election.useSync((own) => (election = own))).pipe(
+          Layer.provide(LeaseElection.layer({ self })),
+          Layer.provide(Layer.succeed(LeaseStore, store))
+        )
+      const cluster = yield* TestCluster.make({ layer, nodes: ["a"] })
+      for (let round = 0; round < 5; round++) {
+        assert.isBelow(yield* millisOf(cluster.until(election.isLeader)), 300)
+        yield* Effect.all([cluster.kill("a"), cluster.advance(1000), cluster.start("a")])
+      }
+    })
+  )
+
   /** `a` dies unseen, `b` follows it on another machine, and the store goes back to `a`. */
   const afterRestore = Effect.fnUntraced(function* (laterMillis) {
     const stage = yield* inStore(11_000)

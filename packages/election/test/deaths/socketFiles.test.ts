@@ -51,6 +51,23 @@ describe.runIf(process.platform === "linux")("a proof", () => {
     })
   )
 
+  it.live("says how the run held its lease", () =>
+    Effect.gen(function* () {
+      const { dead, directory, witness } = yield* setUp()
+      const own = yield* witness.offer(terms)
+      const diesNow = () => {
+        const proof = dead()
+        fs.chmodSync(join(directory, proof), fs.lstatSync(join(directory, own.name)).mode & 0o7777)
+        return witness.check(proof)
+      }
+      assert.deepInclude(yield* diesNow(), { wasSettled: false, isRepeated: false })
+      own.hold(0, true)
+      assert.deepInclude(yield* diesNow(), { wasSettled: false, isRepeated: true })
+      own.hold(10_000, true)
+      assert.deepInclude(yield* diesNow(), { wasSettled: true, isRepeated: false })
+    })
+  )
+
   it.live("is no living run, and no run whose scope has closed", () =>
     Effect.gen(function* () {
       const { directory, witness } = yield* setUp()

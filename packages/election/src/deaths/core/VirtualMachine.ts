@@ -6,6 +6,7 @@ export interface VirtualSocket {
   listener: object | undefined
   renewedAtMillis: number
   wasSettled: boolean
+  wasRetrying?: boolean
 }
 
 /** The socket files of one machine. Any object can stand for a process. */

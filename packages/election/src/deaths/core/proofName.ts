@@ -13,6 +13,8 @@ export interface Death {
   readonly isBeforeStart: boolean
   /** Whether the run held its lease when it died, and had held it for `probationMillis`. */
   readonly wasSettled: boolean
+  /** Whether the run died on probation, as the previous holder of its lease had. */
+  readonly isRepeated: boolean
 }
 
 /** What a run says about its proof. */
@@ -30,6 +32,8 @@ export interface ProofTerms {
 export interface Remains {
   readonly renewedAtMillis: number
   readonly wasSettled: boolean
+  /** Whether the run held a lease whose previous holder had died on probation. Default false. */
+  readonly wasRetrying?: boolean
   readonly nowMillis: number
   /** When the witness's process started. */
   readonly startedAtMillis: number
@@ -60,12 +64,13 @@ export const validMillisOf = (proof: string): number | undefined => {
 
 /** Undefined if the proof no longer counts. */
 export const deathOf = (proof: string, remains: Remains): Death | undefined => {
-  const { nowMillis, renewedAtMillis, startedAtMillis, wasSeenAlive, wasSettled } = remains
+  const { nowMillis, renewedAtMillis, startedAtMillis, wasRetrying = false, wasSeenAlive, wasSettled } = remains
   // A renewal in the future means that the clock was set back, by an unknown amount.
   const isDated = nowMillis >= renewedAtMillis - 1
   const validMillis = validMillisOf(proof) ?? 0
   const ageMillis = Math.max(0, nowMillis - renewedAtMillis)
   if (validMillis !== Infinity && (!isDated || ageMillis >= validMillis)) return undefined
   const isBeforeStart = !wasSeenAlive && renewedAtMillis <= startedAtMillis
-  return { proof, ageMillis, leftMillis: validMillis - ageMillis, isBeforeStart, wasSettled }
+  const isRepeated = wasRetrying && !wasSettled
+  return { proof, ageMillis, leftMillis: validMillis - ageMillis, isBeforeStart, wasSettled, isRepeated }
 }

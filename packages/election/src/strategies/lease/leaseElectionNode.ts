@@ -89,7 +89,7 @@ export const makeLeaseElectionNode = Effect.fnUntraced(function* (
       Effect.map(Random.next, (random) => {
         const [next, effects] = stepContender(state, { ...event, nowMillis: now, random })
         state = next
-        probation.note(state.role._tag === "Holding", now)
+        probation.note(state.role._tag === "Holding", now, state.death?.wasSettled === false)
         return effects
       }),
     // Timers stop while the machine is suspended. Checking at every poll notices a lease that expired meanwhile.
