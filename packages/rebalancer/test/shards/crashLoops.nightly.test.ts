@@ -2,6 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
+import { ShardKind } from "../../src/index.ts"
 import { startOnMachines as start } from "../support/shardsOnMachines.ts"
 
 it.effect.each([1, 2, 3])("a key that kills its owners leaves one of three processes up (%i)", (seed) =>
@@ -61,6 +62,20 @@ it.effect.each([
         yield* Effect.all([ends[how](owner), cluster.advance("2 seconds"), cluster.start(owner)])
       }
       assert.strictEqual(JSON.parse(lines.find((line) => line.includes("owners of a shard die")))[1].shard, 5)
+    }),
+  120_000
+)
+
+it.effect.each([{ nodes: ["front", "a", "b", "c"], voters: ["front"] }, {}])(
+  "processes that are killed in turn get no shard held back (%j)",
+  (layout) =>
+    Effect.gen(function* () {
+      const kind = ShardKind.make({ name: "rooms", shards: 128 })
+      const { cluster, kill, lines, settle } = yield* start({ ...layout, kind })
+      yield* settle
+      for (const node of "abcabcabc")
+        yield* Effect.all([kill(node), cluster.advance(2000), cluster.start(node), cluster.advance(20_000)])
+      assert.notMatch(lines.join(), /losing their owners|owners of a shard die/)
     }),
   120_000
 )

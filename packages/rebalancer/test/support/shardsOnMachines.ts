@@ -13,6 +13,7 @@ export const startOnMachines = Effect.fnUntraced(function* ({
   nodes = ["a", "b", "c"],
   machines = {},
   own = {},
+  kind = Rooms,
   ...options
 } = {}) {
   const running = new Map()
@@ -25,11 +26,11 @@ export const startOnMachines = Effect.fnUntraced(function* ({
         running.set(shard, node)
       }),
       () => Effect.sync(() => running.get(shard) === node && running.delete(shard))
-    ).pipe(Effect.andThen(Rooms.answer(() => Effect.succeed(node))))
+    ).pipe(Effect.andThen(kind.answer(() => Effect.succeed(node))))
   const cluster = yield* TestCluster.make({
     nodes,
     machines: { ...Object.fromEntries(nodes.map((node) => [node, "m"])), ...machines },
-    layer: (node) => Rooms.layer(node === "front" ? {} : { run: run(node), ...own }),
+    layer: (node) => kind.layer(node === "front" ? {} : { run: run(node), ...own }),
     ...options
   }).pipe(Effect.provide(Logger.layer([Logger.make(({ message }) => lines.push(JSON.stringify(message)))])))
   yield* Effect.addFinalizer(() => Effect.sync(() => assert.deepStrictEqual(doubled, [])))
@@ -39,7 +40,7 @@ export const startOnMachines = Effect.fnUntraced(function* ({
   /** Returns the seconds until every shard runs. */
   const untilAllRun = Effect.gen(function* () {
     const before = yield* Clock.currentTimeMillis
-    yield* cluster.until(Effect.sync(() => running.size === Rooms.shards))
+    yield* cluster.until(Effect.sync(() => running.size === kind.shards))
     return ((yield* Clock.currentTimeMillis) - before) / 1000
   })
   const settle = Effect.andThen(untilAllRun, cluster.advance("13 seconds"))

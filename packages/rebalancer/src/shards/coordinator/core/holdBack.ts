@@ -7,6 +7,9 @@
  * A process may also crash for reasons of its own, and get the same shards after each restart. So from the second quick
  * death on, the shards go to other processes (`placeSuspects.ts`), where the harmless ones are cleared.
  *
+ * All processes may also die in turn, in a drill or of a leak that they share. Some shard then meets seven deaths in a
+ * row by chance. So a shard's slow deaths are forgotten once it outlives the owner of other shards.
+ *
  * Shards 0 to 7 may still all reach the limit because of shard 5, as with a single worker. The coordinator then holds 4
  * to 7 back for a moment. The owner of 0 to 3 lives, which clears their counts. 4 to 7 start, and their owner dies, so
  * 6 and 7 are held back, and so on. Shard 5 is there at every death, so it always has the highest count. Once no other
@@ -54,6 +57,10 @@ const excess = ({ count, quick }: Suspicion, limit: (typeof deaths)["toHold"]): 
 export const needsOtherProcess = (suspicion: Suspicion | undefined): boolean =>
   suspicion !== undefined && excess(suspicion, deaths.toMove) >= 0
 
+/** Whether only slow deaths are the reason for that. */
+export const isSlowSuspect = (suspicion: Suspicion | undefined): boolean =>
+  suspicion !== undefined && needsOtherProcess(suspicion) && suspicion.quick < deaths.toMove.quick
+
 /** How long the shard has been with its owner. One that a new coordinator has found there counts as old. */
 const lifeOf = ({ causes, sinceMillis, suspects }: Space, shard: number, atMillis: number): number => {
   const before = causes[shard] === "found" ? (suspects.get(shard)?.earlierLifeMillis ?? lifeMillisMax) : 0
@@ -76,12 +83,13 @@ export const noteDeath = (
 }
 
 const countDeath = (
-  { effects }: CoordinatorTurn,
+  turn: CoordinatorTurn,
   space: Space,
   lives: ReadonlyMap<number, number>,
   { diedAtMillis, freeAtMillis }: { readonly diedAtMillis: number; readonly freeAtMillis: number }
 ): void => {
-  if (space.copies !== undefined) return
+  if (space.copies !== undefined || lives.size === 0) return
+  noteOtherDeath(turn, space, Number.isFinite(diedAtMillis) ? diedAtMillis : turn.nowMillis)
   let worst: { readonly suspicion: Suspicion; readonly shards: Array<number> } | undefined
   for (const [shard, life] of lives) {
     const before = space.suspects.get(shard)
@@ -102,7 +110,22 @@ const countDeath = (
   const millis = Math.min(firstMillis * 2 ** doublings, pauseMillis.longest)
   const held = shards.slice(shards.length >> 1)
   for (const shard of held) hold(space, shard, freeAtMillis + millis)
-  effects.push({ _tag: "HeldBack", space: space.settings.name, shards: held, millis, isKnown })
+  turn.effects.push({ _tag: "HeldBack", space: space.settings.name, shards: held, millis, isKnown })
+}
+
+/** Processes that die together, as with their machine, are no evidence for each other's shards. */
+const noteOtherDeath = ({ state }: CoordinatorTurn, { suspects }: Space, atMillis: number): void => {
+  for (const [shard, suspicion] of suspects)
+    if (suspicion.count > suspicion.quick && atMillis > suspicion.diedAtMillis + noticeMillis(state))
+      suspects.set(shard, { ...suspicion, othersDiedAtMillis: atMillis })
+}
+
+const forgetSlowDeaths = (space: Space, shard: number, suspicion: Suspicion): void => {
+  if (suspicion.quick === 0) return clear(space, shard)
+  const quickOnly = { ...suspicion, count: suspicion.quick, othersDiedAtMillis: undefined }
+  space.suspects.set(shard, quickOnly)
+  if (isSlowSuspect(suspicion)) space.isPlanDue = true
+  if (excess(quickOnly, deaths.toHold) < 0) release(space, shard)
 }
 
 const replan = (space: Space, shard: number): void => {
@@ -134,6 +157,7 @@ export const reviewDeaths = (turn: CoordinatorTurn, space: Space): void => {
   for (const [shard, suspicion] of space.suspects) {
     const owner = ownerOfShard(space, shard)
     if (owner !== undefined && isCleared(suspicion, lifeOf(space, shard, owner.seenAtMillis))) clear(space, shard)
+    else if (hasOutlivedOthers(state, space, shard, suspicion)) forgetSlowDeaths(space, shard, suspicion)
   }
   for (const [shard, untilMillis] of space.heldBack) if (nowMillis >= untilMillis) release(space, shard)
 
@@ -142,6 +166,13 @@ export const reviewDeaths = (turn: CoordinatorTurn, space: Space): void => {
   if (space.succession !== "open" || nowMillis < freeAtMillis - noticeMillis(state)) return
   space.succession = "counted"
   if (nowMillis < freeAtMillis && state.outageEndsAtMillis === undefined) countUnreported(turn, space, freeAtMillis)
+}
+
+const hasOutlivedOthers = (state: CoordinatorState, space: Space, shard: number, suspicion: Suspicion): boolean => {
+  const { othersDiedAtMillis } = suspicion
+  if (othersDiedAtMillis === undefined) return false
+  const seenAtMillis = ownerOfShard(space, shard)?.seenAtMillis ?? -Infinity
+  return space.heldBack.has(shard) || seenAtMillis > othersDiedAtMillis + noticeMillis(state)
 }
 
 /** Within this time, each host renews once. */

@@ -1,7 +1,7 @@
 /** Chooses the next owners of shards that may have killed their last ones. The planner places the others around them. */
 import { want } from "./askToRenew.ts"
 import type { CoordinatorTurn } from "./coordinatorState.ts"
-import { needsOtherProcess } from "./holdBack.ts"
+import { isSlowSuspect, needsOtherProcess } from "./holdBack.ts"
 import { mayTake } from "./hostCondition.ts"
 import { setTarget, type Space, type SpaceHost } from "./space.ts"
 
@@ -23,6 +23,12 @@ const suits = (space: Space, shard: number, host: SpaceHost): boolean => {
     : !isQuarantinedFrom(space, shard, host)
 }
 
+/** If all processes die in turn, this one is the last to go, so a harmless shard outlives another death there. */
+const youngest = (hosts: ReadonlyArray<SpaceHost>): SpaceHost | undefined =>
+  hosts.toSorted((one, other) => Number(startOf(one) < startOf(other)) - Number(startOf(one) > startOf(other)))[0]
+
+const startOf = (host: SpaceHost): number => host.startedAtMillis ?? host.joinedAtMillis
+
 /** Deals such shards to the hosts that suit them, and returns the shards that must stay where they are. */
 export const placeSuspects = (turn: CoordinatorTurn, space: Space): ReadonlyArray<number> => {
   const { nowMillis, state } = turn
@@ -37,7 +43,9 @@ export const placeSuspects = (turn: CoordinatorTurn, space: Space): ReadonlyArra
     if (present !== undefined && suits(space, shard, present)) placed.push(shard)
     else if (space.owners[shard] === -1 && !space.heldBack.has(shard)) {
       const suitable = takers.filter((host) => suits(space, shard, host))
-      const target = suitable[placed.length % suitable.length]
+      const target = isSlowSuspect(space.suspects.get(shard))
+        ? youngest(suitable)
+        : suitable[placed.length % suitable.length]
       if (target === undefined) continue
       setTarget(space, shard, target, "orphaned")
       want(turn, target.node)

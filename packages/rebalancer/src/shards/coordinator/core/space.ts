@@ -77,6 +77,8 @@ export interface Suspicion {
   readonly diedAtMillis: number
   /** How long its owner had had it under the previous coordinator. */
   readonly earlierLifeMillis?: number
+  /** When the owner of other shards has died since. */
+  readonly othersDiedAtMillis?: number | undefined
 }
 
 /** A host that loads a shard while its owner works on, in order to take it over. */
