@@ -63,6 +63,8 @@ export interface UserTransaction {
   readonly connection: object
   /** Runs the effect after the commit, outside the transaction. After a rollback, or an unknown outcome, it never runs. */
   readonly afterCommit: (effect: Effect.Effect<void>) => Effect.Effect<void>
+  /** Keeps the effect out of the transaction. */
+  readonly outside: (effect: Effect.Effect<void>) => Effect.Effect<void>
 }
 
 /** `read` and `write` join the caller's transaction, if it has one. */

@@ -37,7 +37,7 @@ export interface EntityBuild {
 /** Where the entity that is being built takes its state. */
 export interface StateSlot {
   /** Throws if the entity cannot have a state now. */
-  readonly reserve: () => StateHost & { readonly scope: Scope.Scope }
+  readonly reserve: () => StateHost
   /** Undefined frees the slot, so that the build can try again. */
   readonly fill: (state: Pick<KeptState<unknown>, "storeDeadline"> | undefined) => void
 }

@@ -6,8 +6,8 @@
  * neither could go on. So it reads and writes the row in the transaction, and leaves the memory alone.
  *
  * A `SqlClient` reports a commit, but no rollback. So from then on the memory is _unsettled_, until the row has been
- * read again: after the commit, at the end of the call, or before the next update. That read waits for the
- * transaction.
+ * read again: after the commit, at the end of the call, before the next update, or after a second. That read waits for
+ * the transaction.
  */
 import { Effect, Option, PubSub, Scope, Semaphore, Stream } from "effect"
 
@@ -20,6 +20,7 @@ import type { Decoded, StateCodec } from "./stateCodec.ts"
 export interface StateHost {
   readonly key: string
   readonly shard: ShardClaim
+  readonly scope: Scope.Scope
   /** The deadline to store with the state that `current` returns now, given the one that is stored. */
   readonly deadline: (stored: number | undefined) => number | undefined
   readonly onChange: () => void
@@ -35,6 +36,9 @@ interface Snapshot<A> {
 
 /** Returns a result and the next state; `None` deletes the row. */
 export type Change<A, B> = (state: A) => readonly [B, Option.Option<A>]
+
+/** A fiber of the entity has no call whose end would settle the memory. */
+const unsettledMillis = 1000
 
 const versionOf = ({ row }: Pick<Snapshot<unknown>, "row">): number => row?.version ?? 0
 
@@ -53,6 +57,7 @@ export class KeptState<A> {
   #highestVersion: number
   #isWriting = false
   #isUnsettled = false
+  #isWatched = false
   /** How often a transaction has taken the key. */
   #takings = 0
   /** The scope whose end settles the memory. */
@@ -250,6 +255,10 @@ export class KeptState<A> {
     const settle = Effect.ignoreCause(this.#inTurn(this.#settle()))
     return Effect.gen({ self: this }, function* () {
       yield* transaction.afterCommit(settle)
+      if (!this.#isWatched) {
+        this.#isWatched = true
+        yield* Effect.forkIn(transaction.outside(this.#watch()), this.#host.scope)
+      }
       const scope = Option.getOrUndefined(yield* Effect.serviceOption(Scope.Scope))
       if (scope === undefined || scope === this.#settlingScope) return
       this.#settlingScope = scope
@@ -257,6 +266,17 @@ export class KeptState<A> {
         scope,
         Effect.flatMap(this.#host.shard.records.transaction, (open) => (open === undefined ? settle : Effect.void))
       )
+    })
+  }
+
+  /** A read that fails closes nothing here, because the transaction may just be long. */
+  #watch(): Effect.Effect<void> {
+    return Effect.gen({ self: this }, function* () {
+      while (this.#isUnsettled && this.#brokenBy === undefined) {
+        yield* Effect.sleep(unsettledMillis)
+        yield* Effect.ignore(this.#turn.withPermit(this.#settle()))
+      }
+      this.#isWatched = false
     })
   }
 }

@@ -123,7 +123,7 @@ describe.skipIf(!available)("stored entities on PostgreSQL", () => {
     assert.lengthOf(yield* all, before.length)
   })
 
-  test("learn of a commit whose reply was lost, before the call ends", function* (url) {
+  test("learn of a commit whose reply was lost, before the call ends, and soon without a call", function* (url) {
     let cutsAtCommit = false
     const proxy = createServer((client) => {
       const upstream = connect(server.node.ports.client, "127.0.0.1").on("error", () => undefined)
@@ -146,6 +146,12 @@ describe.skipIf(!available)("stored entities on PostgreSQL", () => {
       cutsAtCommit = true
       yield* run("ann", (state) => Effect.flip(sql.withTransaction(increment(state))))
       assert.strictEqual(yield* countOf("ann"), 1)
+
+      const state = yield* run("ann", Effect.succeed)
+      cutsAtCommit = true
+      yield* Effect.flip(sql.withTransaction(increment(state)))
+      const learnt = Effect.repeat(countOf("ann"), { schedule: Schedule.spaced(50), until: (count) => count === 2 })
+      yield* Effect.timeout(learnt, "20 seconds")
     })
     yield* at(url.replace(/:\d+/, `:${proxy.address().port}`), body, { prepare: false })
   })

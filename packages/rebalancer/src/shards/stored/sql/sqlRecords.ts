@@ -77,16 +77,19 @@ export const makeSqlRecords = Effect.fnUntraced(function* (prefix: string) {
     ({ detail }) => Effect.logWarning("stored entities cannot use their database yet", { reason: detail })
   )
 
+  const outside = <A, E>(effect: Effect.Effect<A, E>) =>
+    Effect.updateContext(effect, (services: Context.Context<never>) => Context.omit(sql.transactionService)(services))
+
   const claim = (owner: Ownership) =>
     within(requestMillis)(Effect.andThen(prepare, explained(claimShard(dialect, tables, owner)))).pipe(
       Effect.filterOrElse(Predicate.isNumber, () => within(reshardMillis)(explained(reshard(dialect, tables, owner)))),
       // A restore may have taken the tables away.
       Effect.tapErrorTag("EntityStoreFailed", () => Effect.sync(() => (isPrepared = false))),
-      Effect.updateContext((services: Context.Context<never>) => Context.omit(sql.transactionService)(services))
+      outside
     )
 
   const transaction = Effect.map(Effect.serviceOption(sql.transactionService), (open) =>
-    Option.isSome(open) ? { connection: open.value[0], afterCommit: sql.afterCommit } : undefined
+    Option.isSome(open) ? { connection: open.value[0], afterCommit: sql.afterCommit, outside } : undefined
   )
 
   const fork = yield* FiberSet.makeRuntime()
