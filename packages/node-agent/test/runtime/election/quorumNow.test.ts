@@ -1,4 +1,5 @@
 import { Membership } from "@coterie/membership"
+import { withVirtualTime } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, References, Scope } from "effect"
 
@@ -9,7 +10,7 @@ import { AgentServices } from "../../builtInAgent.ts"
 import { eventually, makeSwimFleet } from "../../swimFleet.ts"
 
 describe("the quorum of the agents", () => {
-  it.live("counts no voter that has left, from the moment in which the members show it", () =>
+  it.effect("counts no voter that has left, from the moment in which the members show it", () =>
     Effect.gen(function* () {
       const start = yield* makeSwimFleet
       const keys = [newSwimKey()]
@@ -17,7 +18,7 @@ describe("the quorum of the agents", () => {
       const agent = (id: string) =>
         start(id, {
           // An election hears of a voter for so long after it has gone.
-          membership: { keys, peers, mode: "swim", profile: "local", interval: "20ms", deadAfter: "1m" },
+          membership: { keys, peers, mode: "swim", profile: "local", interval: "200ms", deadAfter: "1m" },
           election: { strategy: "voters" }
         })
       const blocks = Context.get(yield* agent("n1"), AgentServices)
@@ -36,6 +37,6 @@ describe("the quorum of the agents", () => {
         members.some(({ id, state }) => id === "n3" && state === "left")
       )
       assert.deepStrictEqual(yield* quorum, { alive: 2, needed: 2, present: true })
-    }).pipe(Effect.scoped, Effect.provideService(References.MinimumLogLevel, "None"))
+    }).pipe(Effect.provideService(References.MinimumLogLevel, "None"), withVirtualTime)
   )
 })

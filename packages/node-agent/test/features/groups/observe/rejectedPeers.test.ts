@@ -1,4 +1,5 @@
 /** Agents that are not members although they should be: all others say the same of them. */
+import { withVirtualTime } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { type Context, Effect, Exit, References, Scope } from "effect"
 
@@ -14,14 +15,14 @@ const say = (all: ReadonlyArray<Context.Context<Status>>, ...sentences: Readonly
   )
 
 describe("an agent whose name differs from the listed one by its case", () => {
-  it.live("is named by all, itself included, until it has the right name", () =>
+  it.effect("is named by all, itself included, until it has the right name", () =>
     Effect.gen(function* () {
       const start = yield* makeSwimFleet
       const keys = [newSwimKey()]
       const peers = ["n1", "n2", "n3"].map((id) => ({ id }))
       const agent = (id: string) =>
         start(id, {
-          membership: { keys, peers, mode: "swim", profile: "local", interval: "20ms", deadAfter: "1s" },
+          membership: { keys, peers, mode: "swim", profile: "local", interval: "200ms", deadAfter: "1s" },
           election: { strategy: "voters" }
         })
       const misnamed = yield* Scope.make()
@@ -37,6 +38,6 @@ describe("an agent whose name differs from the listed one by its case", () => {
       yield* Scope.close(misnamed, Exit.void)
       yield* say([...agents.slice(0, 2), yield* agent("n3")])
       assert.lengthOf(agents, 3)
-    }).pipe(Effect.scoped, Effect.provideService(References.MinimumLogLevel, "None"))
+    }).pipe(Effect.provideService(References.MinimumLogLevel, "None"), withVirtualTime)
   )
 })
