@@ -5,7 +5,7 @@
 import type { MembersReading } from "@coterie/election"
 import { listed } from "@coterie/election/rules"
 
-import { type AssessedGroup, assessGroup, isSound } from "./AssessedGroup.ts"
+import { type AssessedGroup, assessGroup, isSound, type PlacedMember } from "./AssessedGroup.ts"
 import type { GroupFacts } from "./GroupFacts.ts"
 import { moveStep } from "./moveStep.ts"
 import { removeVoter, successorAmong, withoutSoundMajority } from "./removeVoter.ts"
@@ -48,11 +48,17 @@ const missingPermission: Rule = ({ reading: { missingPermission } }) =>
     ? undefined
     : blocked(`the agents' user may not change the members; grant it ${missingPermission}`)
 
-/** Only a name with a suffix is certain to come from a move. A learner that is named as its node may be an operator's. */
-const removeAbandonedLearner: Rule = ({ members, move }) => {
-  const learner = members.find(
-    ({ isVoter, name, node }) => !isVoter && node !== undefined && name !== node.id && name !== move?.name
-  )
+/**
+ * Only a name with a suffix is certain to come from a move. A learner that is named as its node may be an operator's. A
+ * new coordinator may not have reached a living node yet, and then cannot know whether that node has an intent.
+ */
+const removeAbandonedLearner: Rule = ({ facts, members, move }) => {
+  const mayBeMoving = ({ answers, name, node }: PlacedMember) =>
+    answers && node?.state === "unreachable" && !facts.intents.some((intent) => intent.name === name)
+  const learner = members.find((member) => {
+    const { isVoter, name, node } = member
+    return !isVoter && node !== undefined && name !== node.id && name !== move?.name && !mayBeMoving(member)
+  })
   return learner && change({ _tag: "Remove", member: learner.id }, `remove the learner ${learner.name}`)
 }
 

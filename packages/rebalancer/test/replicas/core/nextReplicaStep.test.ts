@@ -164,6 +164,14 @@ cases("a move in an engine that cannot promote", {
   "starts a replica again that has not joined": [step(three, at("voter")), "start NEW as a voter"]
 })
 
+cases("a learner without a known intent", {
+  "is removed": [step([...three, learner]), "remove the learner NEW"],
+  "stays while its living node has not reported": [
+    step([...three, learner], { nodes: { n4: { state: "unreachable" } } }),
+    "nothing to do"
+  ]
+})
+
 cases("a move is cancelled", {
   "when its target is drained": [
     step([...three, learner], moving("learner", { nodes: { n4: { isDrained: true } } })),
