@@ -147,8 +147,8 @@ export const startAgentFrom = async (
         .stderr()
         .split("\n")
         .find((line) => line.includes('"agent.started"')),
-    (line) => line !== undefined || running.child.exitCode !== null
-  )
+    (line) => line !== undefined || (running.child.exitCode ?? running.child.signalCode) !== null
+  ).catch((cause) => Promise.reject(new Error(`the agent has not started: ${running.stderr()}`, { cause })))
   if (started === undefined) throw new Error(`the agent ended: ${(await running.ended).stderr}`)
   const { api } = JSON.parse(started) as { api: string }
   const text = (path: string) => fetch(api + path).then((response) => response.text())

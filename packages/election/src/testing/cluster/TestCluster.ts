@@ -200,10 +200,11 @@ const make = Effect.fnUntraced(function* <A, E, R>(
   const start = (node: NodeId) => Effect.andThen(launch(node), awaitStart(node))
   const crash = Effect.fnUntraced(function* (node: NodeId) {
     const { machine } = yield* processOf(node)
-    const victims = [...running].filter(([, process]) => process.machine === machine)
-    for (const [, process] of victims) process.pause()
+    // The node itself is not paused first, because this may be running on it.
+    const others = [...running].filter(([id, process]) => id !== node && process.machine === machine)
+    for (const [, process] of others) process.pause()
     machine.clear()
-    for (const [victim] of victims) yield* end(victim, "crash")
+    for (const victim of [node, ...others.map(([id]) => id)]) yield* end(victim, "crash")
   })
 
   const findLeader = Effect.gen(function* () {

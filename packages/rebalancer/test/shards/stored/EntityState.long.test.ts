@@ -217,9 +217,10 @@ describe("a stored deadline", () => {
   })
 
   test("rings when a finalizer of an idle entity has set it", function* () {
+    const setDeadline = setIn(1000)
     const leaving = (state) =>
       Effect.as(
-        Effect.addFinalizer(() => (state.current.count === 0 ? setIn(1000)(state) : Effect.void)),
+        Effect.addFinalizer(() => (state.current.count === 0 ? setDeadline(state) : Effect.void)),
         ringing(state)
       )
     yield* (yield* startEntities({ members: leaving })).countOf("ann")
@@ -230,7 +231,10 @@ describe("a stored deadline", () => {
     const real = yield* Clock.Clock
     let behindMillis = 0
     const millis = () => real.currentTimeMillisUnsafe() - behindMillis
-    const clock = { ...real, currentTimeMillisUnsafe: millis, currentTimeMillis: Effect.sync(millis) }
+    const clock = Object.assign(Object.create(real), {
+      currentTimeMillisUnsafe: millis,
+      currentTimeMillis: Effect.sync(millis)
+    })
     const { countOf, run } = yield* Effect.provideService(startEntities({ members }), Clock.Clock, clock)
     yield* Effect.delay(countOf("ann"), "1 second")
     behindMillis = 3_600_000

@@ -20,6 +20,8 @@ const listAt = (host: Host): List | undefined => {
   return list && { version: list.version, voters: list.voters.map(({ id }) => id) }
 }
 
+const majorityOf = ({ length }: ReadonlyArray<string>): number => Math.floor(length / 2) + 1
+
 const registryTermAt = (host: Host): number =>
   (JSON.parse(read(host, files.registry) ?? "{}") as { readonly term?: number }).term ?? 0
 
@@ -77,7 +79,6 @@ export class VoteHistory {
     const hasZones = world.hosts.some(({ zone }) => zone !== undefined)
     if (next.voters.length > this.#wanted + Number(hasZones)) world.violate("tooManyVoters", change)
     // If each new majority is an old one too, it has a copy of every confirmed text.
-    const majorityOf = ({ length }: ReadonlyArray<string>) => Math.floor(length / 2) + 1
     if (majorityOf(next.voters) < majorityOf(voters) || next.voters.some((id) => !voters.includes(id)))
       this.#checkCopies(change)
     this.#registryTerm.beforeList = this.#registryTerm.polled
