@@ -1,4 +1,5 @@
 /** How elections use proofs of death, on the machines of a `TestCluster`. */
+// @effect-diagnostics effectFnImplicitAny:off
 import { assert, describe, it } from "@effect/vitest"
 import { Clock, Context, Effect, Layer, Logger } from "effect"
 

@@ -1,4 +1,5 @@
 /** Processes that crash again and again, on the test clock. */
+// @effect-diagnostics missingEffectContext:off
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 

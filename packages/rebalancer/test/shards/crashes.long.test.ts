@@ -1,4 +1,5 @@
 /** Shards after a process has died on a machine that lives on, on the test clock. */
+// @effect-diagnostics missingEffectContext:off
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
