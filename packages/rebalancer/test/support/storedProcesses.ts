@@ -1,8 +1,11 @@
 /** Runs `storedLogs.program.ts` in three processes through faults, and returns the promises that their history breaks. */
 import { spawn } from "node:child_process"
 import { once } from "node:events"
+import { mkdtempSync, rmSync } from "node:fs"
+import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { createInterface } from "node:readline"
+import { DatabaseSync } from "node:sqlite"
 
 import { Effect } from "effect"
 import { expect, onTestFinished } from "vitest"
@@ -12,8 +15,38 @@ import { brokenPromises } from "./storedLogs.ts"
 
 const patiently = { timeout: 120_000, interval: 100 }
 
-export const runStoredProcesses = async (faults: ReadonlyArray<"kill" | "pause" | "restart the server">) => {
-  const server = await startDatabase()
+const onPostgres = async () => {
+  const { node, query, url } = await startDatabase()
+  const ask = (sql: string) => Effect.runPromise(query(sql))
+  return {
+    url,
+    restart: () => Effect.runPromise(node.restart),
+    countDeadlines: async () => Number(await ask("SELECT count(alarm_at) FROM coterie_entities")),
+    readStates: () => ask("SELECT json_object_agg(key, state) FROM coterie_entities")
+  }
+}
+
+/** The leases and the states are in one file. */
+export const onSqlite = () => {
+  const folder = mkdtempSync(join(tmpdir(), "coterie-rebalancer-"))
+  onTestFinished(() => rmSync(folder, { recursive: true, force: true }))
+  const path = join(folder, "app.db")
+  const ask = (value: string) => {
+    using database = new DatabaseSync(path, { readOnly: true, timeout: 5000 })
+    return database.prepare(`SELECT ${value} AS value FROM coterie_entities`).get()["value"]
+  }
+  return {
+    url: `sqlite:${path}`,
+    countDeadlines: () => ask("count(alarm_at)"),
+    readStates: () => ask("json_group_object(key, json(state))")
+  }
+}
+
+export const runStoredProcesses = async (
+  faults: ReadonlyArray<"kill" | "pause" | "restart the server">,
+  startServer = onPostgres
+) => {
+  const server = await startServer()
   const calls = []
   const start = () => {
     const program = join(process.env["COTERIE_PROGRAMS"] ?? "", "storedLogs.js")
@@ -40,7 +73,7 @@ export const runStoredProcesses = async (faults: ReadonlyArray<"kill" | "pause" 
 
   for (const [round, fault] of faults.entries()) {
     const { child, exited } = nodes[round % 3]
-    if (fault === "restart the server") await Effect.runPromise(server.node.restart)
+    if (fault === "restart the server") await server.restart()
     else child.kill(fault === "kill" ? "SIGKILL" : "SIGSTOP")
     await untilServing()
     if (fault === "pause") child.kill("SIGCONT")
@@ -51,9 +84,8 @@ export const runStoredProcesses = async (faults: ReadonlyArray<"kill" | "pause" 
   await expect.poll(() => nodes.every(({ hasCalled }) => hasCalled), patiently).toBe(true)
   for (const { child } of nodes) child.kill("SIGUSR2")
   await expect.poll(() => nodes.every(({ isOver }) => isOver), patiently).toBe(true)
-  const query = (sql: string) => Effect.runPromise(server.query(sql))
-  await expect.poll(() => query("SELECT count(alarm_at) FROM coterie_entities"), patiently).toBe("0")
-  const logs = JSON.parse(await query("SELECT json_object_agg(key, state) FROM coterie_entities"))
+  await expect.poll(server.countDeadlines, patiently).toBe(0)
+  const logs = JSON.parse(await server.readStates())
   expect(new Set(calls.flatMap(({ seen }) => seen?.by.token ?? [])).size).toBeGreaterThan(1)
   return brokenPromises(calls, new Map(Object.entries(logs)))
 }

@@ -1,7 +1,7 @@
 import { requireEngine } from "@coterie/tools-engines"
 import { expect, it } from "vitest"
 
-import { runStoredProcesses } from "../../support/storedProcesses.ts"
+import { onSqlite, runStoredProcesses } from "../../support/storedProcesses.ts"
 
 const { available } = requireEngine("postgres", "stored entities in processes")
 
@@ -10,4 +10,10 @@ it.skipIf(!available)(
   { timeout: 600_000 },
   async () =>
     expect(await runStoredProcesses(["pause", "kill", "restart the server", "pause", "pause", "kill"])).toEqual([])
+)
+
+it(
+  "stored entities stay linearizable through kill -9, in the SQLite file of their leases",
+  { timeout: 600_000 },
+  async () => expect(await runStoredProcesses(["kill"], onSqlite)).toEqual([])
 )
