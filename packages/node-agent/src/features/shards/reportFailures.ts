@@ -6,7 +6,7 @@ import { Duration, Effect } from "effect"
 
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
 import { Status } from "../../runtime/status/Status.ts"
-import { entityRules } from "./core/entityRules.ts"
+import { entityRules, isAmongUnread } from "./core/entityRules.ts"
 import { shardsRules } from "./core/rules.ts"
 
 /** Most clusters have no shards, so their status must not wait long for a coordinator. */
@@ -55,11 +55,12 @@ export const reportFailures = Effect.fnUntraced(function* (directory: ShardDirec
     const spaces = yield* readSpaces
     if (spaces === undefined) return undefined
     hasSeenShards = spaces.length > 0
-    if (!hasSeenShards) return { findings: [] }
+    if (!hasSeenShards) return { findings: [], isHidden: undefined }
     const { kinds, unread } = yield* readEntities
     return {
       findings: [...applyRules(shardsRules, spaces), ...applyRules(entityRules, kinds)],
-      unchecked: uncheckedEntities(unread)
+      unchecked: uncheckedEntities(unread),
+      isHidden: isAmongUnread(unread)
     }
   })
   const read = Effect.gen(function* () {
@@ -75,7 +76,7 @@ export const reportFailures = Effect.fnUntraced(function* (directory: ShardDirec
     watch: (report) =>
       pause.pipe(
         Effect.andThen(check),
-        Effect.flatMap((checked) => (checked === undefined ? Effect.void : report({ findings: checked.findings }))),
+        Effect.flatMap((checked) => (checked === undefined ? Effect.void : report(checked))),
         Effect.forever
       )
   })

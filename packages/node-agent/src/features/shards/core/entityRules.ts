@@ -1,4 +1,5 @@
 /** What `status` says about the entities of users' processes. */
+import type { Finding } from "@coterie/election"
 import { listed, rule, shellLine } from "@coterie/election/rules"
 import type { EntityList, EntityStanding } from "@coterie/rebalancer"
 import { showKey } from "@coterie/rebalancer/internal/core/showKey"
@@ -65,3 +66,9 @@ const failingEntities = rule({
 })
 
 export const entityRules = [stuckEntities, failingEntities]
+
+/** Whether an owner that has not responded may still have this problem. A `space` of "" stands for all kinds. */
+export const isAmongUnread =
+  (unread: EntityList["unread"]) =>
+  ({ code, subject }: Finding): boolean =>
+    entityRules.some((one) => one.code === code) && unread.some(({ space }) => space === "" || space === subject)
