@@ -27,7 +27,7 @@ import {
   ShardDirectory,
   ShardKind
 } from "@coterie/rebalancer"
-import { withVirtualTime } from "@coterie/tools-engines"
+import { freePorts, withVirtualTime } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Layer, Logger } from "effect"
 
@@ -39,6 +39,7 @@ import { locality } from "../src/features/locality/feature.ts"
 import { fencedDispatcher, rebalancer } from "../src/features/rebalancer/feature.ts"
 import { ShardBalance } from "../src/features/rebalancer/shards/ShardBalance.ts"
 import { shards } from "../src/features/shards/feature.ts"
+import { Health } from "../src/Health.ts"
 import { eventually } from "./swimFleet.ts"
 import { temporaryFolder } from "./temporaryFolder.ts"
 
@@ -199,6 +200,20 @@ describe("a feature", () => {
       )
       assert.match(log.join(), /failed/)
     })
+
+  test("runs its task on a sole voter only once that agent could have met the others", function* () {
+    const phases: Array<string> = []
+    const layer = Layer.unwrap(
+      Effect.map(Health, ({ startup }) => whileLeading(Effect.map(startup, (phase) => phases.push(phase ?? "started"))))
+    )
+    const peers = [{ id: "b", address: `http://127.0.0.1:${(yield* Effect.promise(() => freePorts(1)))[0]}` }]
+    yield* start([mine(layer)], { membership: { peers }, election: { voters: ["a"] } })
+    yield* eventually(
+      Effect.sync(() => phases),
+      ({ length }) => length > 0
+    )
+    assert.deepStrictEqual(phases, ["started"])
+  })
 
   test("is warned if it replaces the Membership of later features", function* (log) {
     yield* start([mine(StaticMembership.layer({ self: "other" }))])

@@ -38,8 +38,8 @@ export class AgentElection extends Context.Service<
     readonly stateDisks?: StateDisks | undefined
     /**
      * Runs the task whenever this agent leads, until it returns or the scope closes. The task may require
-     * `LeaderLease`. A defect is logged, and the task restarts after 1 s. Without an election, every agent runs it,
-     * with no fencing token.
+     * `LeaderLease`. A defect is logged, and the task restarts after 1 s. After a restart, it first waits until the
+     * agent has met the other members. Without an election, every agent runs it, with no fencing token.
      */
     whileLeading(task: Effect.Effect<void, never, LeaderLease>): Effect.Effect<void, never, Scope.Scope>
   }

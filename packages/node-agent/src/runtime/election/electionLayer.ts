@@ -1,10 +1,11 @@
 import { answerFollowers, campaign, Election, LeaderLease, makeClusterLeader } from "@coterie/election"
 import { Membership } from "@coterie/membership"
 import { keepRunning } from "@coterie/membership/internal/keepRunning"
-import { Context, Duration, Effect, Layer, Stream } from "effect"
+import { Context, Duration, Effect, Layer, Schedule, Stream } from "effect"
 
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { hasVote, noVoteNotice } from "../../config/voters.ts"
+import { Health } from "../../Health.ts"
 import { PeerNetwork } from "../../peers/PeerNetwork.ts"
 import { withholdLeadership } from "../drain.ts"
 import { EventLog } from "../events/EventLog.ts"
@@ -57,6 +58,7 @@ const startElection = Effect.fnUntraced(function* (config: RuntimeConfig, strate
   const clusterLeader = yield* makeClusterLeader(election, calls, votes)
   yield* answerFollowers(election, calls, votes)
   yield* recordLeaderEvents(election)
+  const untilJoined = yield* makeJoinWait
   const namedNote = strategy.namedNote?.bind(strategy)
   const service: AgentElection["Service"] = {
     election,
@@ -70,13 +72,25 @@ const startElection = Effect.fnUntraced(function* (config: RuntimeConfig, strate
         ? yield* watchStateDisks(config)
         : undefined,
     whileLeading: (task) =>
-      campaign(restartAfterDefect(task)).pipe(
+      campaign(Effect.andThen(untilJoined, restartAfterDefect(task))).pipe(
         Effect.provideService(Election, election),
         Effect.forkScoped,
         Effect.asVoid
       )
   }
   return service
+})
+
+/** After a restart an agent may lead at once. Its tasks would take the members that it has not met yet for dead. */
+const makeJoinWait = Effect.gen(function* () {
+  const { startup } = yield* Health
+  const { members } = yield* Membership
+  const { swim } = yield* PeerNetwork
+  // Under SWIM, any node may turn out to be a member.
+  const isAlone = Effect.map(members, ({ length }) => swim === undefined && length === 1)
+  return Effect.zipWith(isAlone, startup, (alone, phase) => alone || phase === undefined).pipe(
+    Effect.repeat({ until: (hasJoined) => hasJoined, schedule: Schedule.spaced("50 millis") })
+  )
 })
 
 const recordLeaderEvents = Effect.fnUntraced(function* (election: Election["Service"]) {

@@ -27,7 +27,6 @@ import { Membership, monotonicMillis } from "@coterie/membership"
 import { reportDefect } from "@coterie/membership/internal/keepRunning"
 import { Cause, Data, Duration, Effect, Option, Queue, Result, Stream } from "effect"
 
-import { Health } from "../../../Health.ts"
 import { currentAndLostVoters } from "../../../peers/agents/core/ownList.ts"
 import { PeerNetwork } from "../../../peers/PeerNetwork.ts"
 import { Status } from "../../../runtime/status/Status.ts"
@@ -166,8 +165,6 @@ const planRound = Effect.fnUntraced(function* (term: Term) {
   const { memory, plan, reports, roundTrips, settings } = term
   const { members, self } = yield* Membership
   const { agents } = yield* PeerNetwork
-  // A sole voter leads at once after a restart, and would take the nodes that it has not met yet for dead.
-  if ((yield* (yield* Health).startup) !== undefined) return yield* new NotReady({ missing: "its agent to join" })
   memory.hasAskedAll ||= (yield* members).every((member) => isGone(member) || reports.contacts.has(member.id))
   if (!memory.hasAskedAll) return yield* new NotReady({ missing: "the nodes' reports" })
   const wanted = term.wanted()
