@@ -85,6 +85,8 @@ export class Election extends Context.Service<
      * store.
      */
     readonly confirmedChanges?: Stream.Stream<Leadership> | undefined
+    /** If this node leads, renews its lease early, so that a new node can confirm it. Undefined without a store. */
+    readonly renewNow?: Effect.Effect<void> | undefined
     /**
      * Waits until this node leads, runs the effect in its own scope with a `LeaderLease`, and returns its result.
      *

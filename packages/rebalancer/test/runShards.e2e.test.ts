@@ -8,6 +8,7 @@ import { freePorts, pollUntil } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
+import { hostsHere } from "./support/hostsHere.ts"
 import { temporaryFolder } from "./support/temporaryFolder.ts"
 
 const program = fileURLToPath(new URL("support/rooms.ts", import.meta.url))
@@ -107,4 +108,12 @@ describe("processes that share nothing but a database", () => {
       assert.deepStrictEqual(new Set(readLog(folder, killed).values()), new Set([d.pid]))
     })
   )
+})
+
+it("a new process joins without waiting for the coordinator's next renewal", async () => {
+  const { start } = hostsHere()
+  const lease = "1 hour"
+  await (await start("a", { lease })).ready()
+  const newcomer = await start("b", { lease })
+  assert.match(await newcomer.call("key", null, { timeout: "30 seconds" }), /^rooms at [ab]$/)
 })

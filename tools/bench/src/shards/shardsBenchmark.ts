@@ -37,7 +37,7 @@ interface Kind {
   /** Whether each process has a machine of its own, so that only its restart can prove its death. */
   readonly areApart: boolean
   readonly time: (processes: ShardProcesses, name: string) => Promise<number>
-  readonly targetMillis: (system: ShardSystem) => number
+  readonly targetMillis: number
 }
 
 const kill: Kind["time"] = (processes, name) => processes.departure(name, "SIGKILL")
@@ -51,20 +51,19 @@ const kinds: ReadonlyArray<Kind> = [false, true].flatMap((coordinates) => {
     kind("stop", "SIGTERM", {
       areApart: false,
       time: (processes, name) => processes.departure(name, "SIGTERM"),
-      targetMillis: () => 1000
+      targetMillis: 1000
     }),
-    kind("kill", "`kill -9` beside other processes", { areApart: false, time: kill, targetMillis: () => 1000 }),
+    kind("kill", "`kill -9` beside other processes", { areApart: false, time: kill, targetMillis: 1000 }),
     kind("restart", "`kill -9`, from when its restart has loaded", {
       areApart: true,
       time: (processes, name) => processes.restart(name),
-      // A new process joins a coordinator only once it has seen a renewal in the store.
-      targetMillis: ({ id }) => 1000 + (id === "coterie" || coordinates ? 0 : leaseMillis / 3)
+      targetMillis: 1000
     }),
     // The manual promises two leases, and three for the coordinator; the target allows a quarter more.
     kind("machine", "the loss of its machine", {
       areApart: true,
       time: kill,
-      targetMillis: () => (coordinates ? 3.25 : 2.25) * leaseMillis
+      targetMillis: (coordinates ? 3.25 : 2.25) * leaseMillis
     })
   ]
 })
@@ -94,7 +93,7 @@ const departures = (system: ShardSystem, chosen: ReadonlyArray<Kind>, shards: nu
         system: system.name,
         shards,
         ...summary(times),
-        targetMillis: system.coordinates ? kind.targetMillis(system) : undefined
+        targetMillis: system.coordinates ? kind.targetMillis : undefined
       }))
   )
 

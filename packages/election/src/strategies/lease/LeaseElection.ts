@@ -134,6 +134,7 @@ const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.T
     standAside,
     changes,
     confirmedChanges: confirmed.changes,
+    renewNow: node.apply({ _tag: "RenewNow" }),
     whileLeader: work.whileLeader,
     resign: stepDown.pipe(uninterrupted(scope), Effect.withSpan("LeaseElection.resign")),
     transfer: refuseTransfer(view, "a lease is taken by whoever asks for it first"),

@@ -7,9 +7,10 @@ import { openStore, type Store } from "@coterie/election/internal/openStore"
 import { preferWorkers } from "@coterie/election/internal/preferWorkers"
 import { Membership, type NodeId, SwimMembership, SwimTransport } from "@coterie/membership"
 import { splitSwimTransport, UdpTransport } from "@coterie/membership/transport/udp"
-import { Context, type Duration, Effect, Layer } from "effect"
+import { Context, type Duration, Effect, Layer, type Stream } from "effect"
 
 import { firstAnswerTimeout, followHolder } from "./followHolder.ts"
+import { answerKnocks, hearKnocks, knock } from "./knocks.ts"
 import { leavingBeside } from "./leavingBeside.ts"
 import { sharedByProcess } from "./sharedByProcess.ts"
 import { givenSecret, makeStoreSecret } from "./storeSecret.ts"
@@ -37,7 +38,7 @@ export const bootstrapAtStore = (options: StoreBootstrap) =>
   Layer.unwrap(
     Effect.gen(function* () {
       const { lease, name, plaintext, self, storeOutage } = options
-      const transport = yield* openPort(options)
+      const { knocks, transport } = yield* openPort(options)
       const store = yield* LeaseStore
       const secret =
         options.secret === undefined ? yield* makeStoreSecret(name, plaintext === true) : givenSecret(options.secret)
@@ -63,7 +64,9 @@ export const bootstrapAtStore = (options: StoreBootstrap) =>
       }).pipe(Layer.provide(Layer.effect(LeaseStore, guarded)))
       // Holders are not named as members, so `LeaseElection` cannot prefer workers by itself.
       const following = Effect.gen(function* () {
-        return yield* preferWorkers(yield* followHolder({ lease, name, secret, self }), yield* Membership)
+        yield* Effect.forkScoped(answerKnocks(knocks, yield* Election, lease))
+        const follower = { lease, name, secret, self, knock: (address: string) => knock(transport, address) }
+        return yield* preferWorkers(yield* followHolder(follower), yield* Membership)
       })
       return Layer.effect(Election, following).pipe(
         Layer.provide(leavingBeside(holding, lease)),
@@ -73,13 +76,18 @@ export const bootstrapAtStore = (options: StoreBootstrap) =>
     })
   ).pipe(Layer.provideMerge(Layer.unwrap(openStore(options.store, options.lease))))
 
-const ports = sharedByProcess<(cluster: string) => SwimTransport["Service"]>()
+const ports = sharedByProcess<{
+  readonly transportOf: (cluster: string) => SwimTransport["Service"]
+  readonly knocks: Stream.Stream<void>
+}>()
 
 const openPort = ({ advertise, host, name, port, self }: StoreBootstrap) =>
   ports(
     JSON.stringify([self, host, port, advertise]),
     name,
-    Layer.build(UdpTransport.layer({ host, port, advertise })).pipe(
-      Effect.flatMap((built) => splitSwimTransport(Context.get(built, SwimTransport)))
-    )
-  ).pipe(Effect.map((transportOf) => transportOf(name)))
+    Effect.gen(function* () {
+      const built = yield* Layer.build(UdpTransport.layer({ host, port, advertise }))
+      const { knocks, transport } = yield* hearKnocks(Context.get(built, SwimTransport))
+      return { knocks, transportOf: yield* splitSwimTransport(transport) }
+    })
+  ).pipe(Effect.map(({ knocks, transportOf }) => ({ knocks, transport: transportOf(name) })))

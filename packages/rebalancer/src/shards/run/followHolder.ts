@@ -6,7 +6,7 @@ import { Election, type Leadership } from "@coterie/election"
 import { holderAddress, nameTaken } from "@coterie/election/internal/holderAddress"
 import { Membership, monotonicMillis, type NodeId } from "@coterie/membership"
 import { keepRunning } from "@coterie/membership/internal/keepRunning"
-import { Duration, Effect, Option, Schedule, Stream } from "effect"
+import { Duration, Effect, Fiber, Option, Schedule, Stream } from "effect"
 
 import type { StoreSecret } from "./storeSecret.ts"
 
@@ -16,6 +16,8 @@ export interface Follower {
   readonly name: string
   readonly lease: Duration.Duration
   readonly secret: StoreSecret
+  /** Asks the process at this address to renew its lease now. */
+  readonly knock: (address: string) => void
 }
 
 /** How soon a process tries again to read the secret, or to join the leader. */
@@ -48,7 +50,12 @@ export const followHolder = Effect.fnUntraced(function* (follower: Follower) {
     keepRunning("shards"),
     Effect.forkScoped
   )
-  const first = Option.flatten(yield* Effect.timeoutOption(firstLeader(holders.changes), firstAnswerTimeout))
+  // A later holder is confirmed by its takeover.
+  const seen = yield* firstLeader(holders.changes).pipe(
+    Effect.tap((holder) => Effect.sync(() => knockAt(Option.getOrUndefined(holder), follower))),
+    Effect.forkScoped
+  )
+  const first = Option.flatten(yield* Effect.timeoutOption(Fiber.join(seen), firstAnswerTimeout))
   if (Option.exists(first, isOfLead)) {
     // Its process may have died long ago.
     const living = yield* firstLeader(confirmed)
@@ -62,6 +69,11 @@ export const followHolder = Effect.fnUntraced(function* (follower: Follower) {
     confirmedChanges: Stream.map(confirmed, nameNode)
   })
 })
+
+const knockAt = (holder: string | undefined, { knock, self }: Follower): void => {
+  const leader = holder === undefined ? undefined : holderAddress(holder)
+  if (leader !== undefined && leader.node !== self) knock(leader.address)
+}
 
 /** Joins the holder whenever it is not a living member. Warns once when that fails for longer than a lease. */
 const stayWith = Effect.fnUntraced(function* (holder: string, { lease, name, secret, self }: Follower) {

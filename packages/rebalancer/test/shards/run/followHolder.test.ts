@@ -17,7 +17,7 @@ it.effect("joins the coordinator only with the secret, without which both would 
       known: known.await
     }
     const changes = Stream.concat(Stream.make({ leader: "a@127.0.0.1:1", term: 1 }), Stream.never)
-    yield* followHolder({ self: "b", name: "rooms", lease: Duration.seconds(4), secret }).pipe(
+    yield* followHolder({ self: "b", name: "rooms", lease: Duration.seconds(4), secret, knock: () => {} }).pipe(
       Effect.provideService(Election, { self: "b@127.0.0.1:2", changes } as never),
       Effect.provideService(Membership, {
         members: Effect.succeed([]),

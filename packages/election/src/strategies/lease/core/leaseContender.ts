@@ -80,6 +80,10 @@ const react = (state: ContenderState, event: ContenderEvent): Step => {
       const proven = { holder, isBeforeStart, wasSettled, atMillis: nowMillis, untilMillis: nowMillis + leftMillis }
       return tick({ ...state, death: proven }, event)
     }
+    case "RenewNow":
+      return state.role._tag === "Holding"
+        ? tick({ ...state, role: { ...state.role, renewAtMillis: event.nowMillis } }, event)
+        : [state, nothing]
     case "StepDown":
       return stepDown(state, event)
     case "WorkStopped":

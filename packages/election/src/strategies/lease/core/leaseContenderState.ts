@@ -163,6 +163,8 @@ export type ContenderEvent =
       readonly random: number
       readonly reply: FollowReply
     }
+  /** A holder is to renew ahead of its time. */
+  | { readonly _tag: "RenewNow"; readonly nowMillis: number; readonly random: number }
   /** The process of this holder has died on this node's machine. */
   | {
       readonly _tag: "Died"
