@@ -20,6 +20,8 @@ import { type ConfigOf, type ConfigSchema, configSchema } from "./runtime/config
  * and of those features.
  */
 export interface CustomAgent<F> {
+  /** Its features, in the order in which they start. */
+  readonly features: ReadonlyArray<F>
   /** Checks a configuration that is given in code. Fails with `ConfigInvalid`. */
   configFrom(input: ConfigInput<ConfigSchema<F>>): Effect.Effect<ConfigOf<F>, ConfigInvalid>
   /** Reads a configuration from a file and the environment. Fails with `ConfigInvalid`. */
@@ -68,6 +70,7 @@ export function makeAgent(features: ReadonlyArray<Feature>): object {
   const schema = configSchema(features)
   const partNames = ["heartbeatTransport", "swimTransport", ...features.flatMap(({ parts = [] }) => parts)]
   return {
+    features,
     configFrom: (input: object) => configFromCode(schema, input),
     loadConfig: (sources: ConfigSources) => readConfig(schema, sources),
     layer: (config: RuntimeConfig, parts: GivenTransports = {}) =>

@@ -41,6 +41,7 @@ const floors: Readonly<Record<string, ReadonlyArray<string>>> = {
     "makeAgent.ts",
     "direct",
     "features",
+    "testing",
     "dev",
     "executable"
   ]

@@ -2,6 +2,7 @@
 import { Election } from "@coterie/election"
 import { Heartbeats, Membership } from "@coterie/membership"
 import { Context, Effect, Layer } from "effect"
+import type { HttpServer } from "effect/http"
 
 import type { AgentFailed } from "../AgentFailed.ts"
 import type { ApiServer } from "../api/ApiServer.ts"
@@ -19,7 +20,7 @@ import { Health } from "../Health.ts"
 import { PeerNetwork } from "../peers/PeerNetwork.ts"
 import { clusterLayer } from "./cluster/clusterLayer.ts"
 import { completeJoin } from "./cluster/completeJoin.ts"
-import type { GivenTransports } from "./cluster/startCluster.ts"
+import type { Transports } from "./cluster/startCluster.ts"
 import { reportCredentials } from "./credentials/reportCredentials.ts"
 import { AgentElection } from "./election/AgentElection.ts"
 import { electionLayer } from "./election/electionLayer.ts"
@@ -46,9 +47,10 @@ import { watchLoops } from "./watchLoops.ts"
 export const agentLayer = (
   features: ReadonlyArray<Feature>,
   config: RuntimeConfig,
-  parts: GivenTransports
+  parts: Transports,
+  apiServer?: Layer.Layer<HttpServer.HttpServer>
 ): Layer.Layer<ApiServer | Runtime, AgentFailed> => {
-  return Layer.mergeAll(listen(config), listenForProbes(config), processMetrics(config)).pipe(
+  return Layer.mergeAll(listen(config, apiServer), listenForProbes(config), processMetrics(config)).pipe(
     Layer.provideMerge(Layer.effectContext(startFeatures(features, config, parts))),
     Layer.provideMerge(Layer.effect(EngineHealth, makeEngineHealth)),
     Layer.provideMerge(
@@ -65,7 +67,7 @@ export const agentLayer = (
   )
 }
 
-const runtimeLayer = (features: ReadonlyArray<Feature>, config: RuntimeConfig, parts: GivenTransports) =>
+const runtimeLayer = (features: ReadonlyArray<Feature>, config: RuntimeConfig, parts: Transports) =>
   electionLayer(
     config,
     tableOf(features, "election.strategy", ({ elections }) => elections)

@@ -10,6 +10,8 @@ import { join } from "node:path"
 import { LeaseStore } from "@coterie/election"
 import { ScheduledJobs } from "@coterie/election/ScheduledJobs"
 import { TestCluster } from "@coterie/election/testing"
+import { defineFeature, makeAgent } from "@coterie/node-agent/compose"
+import { TestCluster as Agents } from "@coterie/node-agent/testing"
 import { testShards } from "@coterie/rebalancer/testShards"
 import { freePorts, pollUntil } from "@coterie/tools-engines"
 import { Clock, Effect, Exit, Layer, Logger, ManagedRuntime, Scope } from "effect"
@@ -76,7 +78,8 @@ export const inProcesses = async (record) => {
   }
 }
 
-export const onTestCluster = async (record) => {
+/** `start` makes a test cluster whose nodes are stopped, from the layer of each node. */
+const onVirtualTime = (start) => async (record) => {
   const runtime = ManagedRuntime.make(Layer.mergeAll(TestClock.layer(), Logger.layer([]), LeaseStore.layerMemory))
   const scope = Scope.makeUnsafe()
   const specs = new Map()
@@ -89,7 +92,7 @@ export const onTestCluster = async (record) => {
     const jobs = spec.hasJob ? Layer.provide(job(note), ScheduledJobs.layerOnStore({ name, self })) : Layer.empty
     return Layer.mergeAll(own.layer, task(spec, note), jobs)
   }
-  const cluster = await runtime.runPromise(Scope.provide(TestCluster.make({ layer, stopped: nodes }), scope))
+  const cluster = await runtime.runPromise(Scope.provide(start(layer), scope))
   // Only one wait may advance the clock at a time.
   let last = Promise.resolve()
   const run = (effect) => {
@@ -115,6 +118,16 @@ export const onTestCluster = async (record) => {
     close: () => run(Scope.close(scope, Exit.void)).finally(() => runtime.dispose())
   }
 }
+
+export const onTestCluster = onVirtualTime((layer) => TestCluster.make({ layer, stopped: nodes }))
+
+export const onTestAgents = onVirtualTime((layer) =>
+  Agents.make({
+    agent: makeAgent([defineFeature({ name, layer: ({ node }) => layer(node.id) })]),
+    config: { drain: { readinessDelay: "0s" } },
+    stopped: nodes
+  })
+)
 
 export const onTestShards = async (record) => {
   let started

@@ -3,7 +3,7 @@
  *
  * `lacks` names what an entrance does not offer, with the reason. A promise that needs it does not apply.
  */
-import { inProcesses, onLayerLocal, onTestCluster, onTestShards } from "./clusters.ts"
+import { inProcesses, onLayerLocal, onTestAgents, onTestCluster, onTestShards } from "./clusters.ts"
 
 const withoutEffect = { effect: "has no context of Effect" }
 const onlyLeader = {
@@ -52,6 +52,9 @@ export const testEntrances = {
   testShards: { open: onTestShards, lacks: { ...inMemory, ...withoutEffect } },
   layerLocal: { open: onLayerLocal, lacks: { ...inMemory, others: "has only one process" } }
 }
+
+/** Too slow for the gate. */
+export const testAgents = { "agents in a TestCluster": { open: onTestAgents, spec: { place: "peers" }, lacks: {} } }
 
 /** The changes that the manual allows while the service runs. */
 export const rollingChanges = [

@@ -69,7 +69,8 @@ const concepts = {
     Engines: /^engines\//,
     "The driver of NATS": /^engines\/nats\//,
     "The driver of Valkey and Redis": /^engines\/valkey\//,
-    "The API's client": /^AgentApi/
+    "The API's client": /^AgentApi/,
+    Testing: /^testing\//
   }
 }
 

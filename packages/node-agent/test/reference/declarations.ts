@@ -72,10 +72,11 @@ const declaredBy = (source: Source, statement: Source["statements"][number], nam
     const isDestructured = id.type === "ObjectPattern" && id.properties.some(({ value }) => is(value))
     return isDestructured ? memberOf({ source, node: init }, name) : declared(id, init)
   }
-  if (!("specifiers" in node) || node.source === null || !node.specifiers.some(({ local }) => is(local)))
-    return undefined
-  const other = imported(source, node.source.value)
-  return other && lookUp(other, name)
+  if (!("specifiers" in node) || node.source === null) return undefined
+  const specifier = [...node.specifiers].find(({ local }) => is(local))
+  const other = specifier && imported(source, node.source.value)
+  if (other === undefined) return undefined
+  return lookUp(other, specifier.type === "ImportSpecifier" ? textOf({ source, node: specifier.imported }) : name)
 }
 
 /** The declaration of this name in a file below `packages/`. */

@@ -79,6 +79,8 @@ const listed = [
 
   ["What `makeAgent` returns", "node-agent/src/makeAgent.ts", "CustomAgent", "members"],
   ["`defineFeature`", "node-agent/src/Feature.ts", "Feature"],
+  ["`TestCluster` of agents", "node-agent/src/testing/TestCluster.ts", "TestClusterOptions"],
+  ["A test cluster of agents", "node-agent/src/testing/TestCluster.ts", "TestCluster", "members"],
   ["`defineEngine`", "node-agent/src/engines/EngineKind.ts", "EngineKind"],
   ["An engine's session", "node-agent/src/engines/EngineSession.ts", "EngineSession"],
   ["`rule`", "election/src/engines/diagnosis/core/rule.ts", "RuleDeclaration"]

@@ -26,6 +26,7 @@ import * as compose from "@coterie/node-agent/compose"
 import { layerNats, natsShowsAgents } from "@coterie/node-agent/engine/nats"
 import { layerValkey } from "@coterie/node-agent/engine/valkey"
 import { layerNatsMembers } from "@coterie/node-agent/members/nats"
+import { TestCluster as Agents } from "@coterie/node-agent/testing"
 import * as rebalancer from "@coterie/rebalancer"
 import { runShards } from "@coterie/rebalancer/runShards"
 import { ShardCluster } from "@coterie/rebalancer/ShardCluster"
@@ -214,6 +215,12 @@ export const optionCalls = {
   "node-agent/features/replicas Replicas().create 1": (wanted) => replicas.create("acme", wanted),
   "node-agent/features/replicas Replicas().recover 1": (survivor) => replicas.recover("acme", survivor),
   "node-agent/members/nats layerNatsMembers 0": layerNatsMembers,
+  "node-agent/testing TestCluster.make 0": Agents.make,
+  "node-agent/testing TestCluster.run 0": (options) => Agents.run(options, function* () {}),
+  "node-agent/testing TestCluster.run(test)(cluster).install 1": (release) =>
+    Agents.run({ agent, stopped: ["a", "b", "c"] }, function* ({ install }) {
+      yield* install("a", release)
+    }),
 
   "rebalancer Planner().plan 0": (fields) =>
     within(rebalancer.Planner.layer(), () =>

@@ -1,13 +1,12 @@
 /** Runs the nodes of a user's service in one process, with real memberships and elections, on the `TestClock`. */
 import { NodeId } from "@coterie/membership"
 import { checkOptions, duration, type TimeInput, withDefault, wrongOption } from "@coterie/membership/internal/options"
-import { Clock, Context, type Duration, Effect, Exit, Fiber, type Layer, Option, Random, Schema, Scope } from "effect"
+import { Clock, Context, type Duration, Effect, Exit, Fiber, Layer, Option, Random, Schema, Scope } from "effect"
 
 import { VirtualMachine } from "../../deaths/core/VirtualMachine.ts"
 import { Election } from "../../Election.ts"
-import type { VotedUnder } from "../../strategies/leasedQuorum/core/votedUnder.ts"
-import type { PromiseStore } from "../../strategies/leasedQuorum/PromiseStore.ts"
-import { testNetworks } from "./testNetwork.ts"
+import { makeLibraryNodes } from "./libraryNode.ts"
+import { testNetworks, type TestTransport } from "./testNetwork.ts"
 import { startTestProcess, type TestNodeServices, type TestProcess } from "./testProcess.ts"
 import { fail, makeWaits } from "./testWaits.ts"
 
@@ -81,7 +80,8 @@ export interface TestCluster<A, E = never> {
   readonly heal: Effect.Effect<void>
 }
 
-const Options = Schema.Struct({
+/** Checks the options that every test cluster has. */
+export const ClusterOptions = Schema.Struct({
   nodes: withDefault(Schema.Array(NodeId).check(Schema.isMinLength(1), Schema.isUnique()), ["a", "b", "c"]),
   voters: Schema.optionalKey(Schema.Array(NodeId)),
   stopped: withDefault(Schema.Array(NodeId), []),
@@ -104,48 +104,36 @@ const Options = Schema.Struct({
 /** Real nodes don't start at the same moment, and some faults show only if their heartbeats are out of step. */
 const startDelayMillisMax = 300
 
-/** Stands in for a node's disk. */
-const makeVotes = (): PromiseStore["Service"] => {
-  let saved = 0
-  let votedUnder: VotedUnder | undefined
-  const counts = new Map<string, { readonly shards: number; readonly place: string }>()
-  return {
-    shardCounts: {
-      read: (kind) => Effect.sync(() => counts.get(kind)),
-      keep: (kind, shards) => Effect.sync(() => void counts.set(kind, { shards, place: "the node's disk" }))
-    },
-    load: Effect.sync(() => saved),
-    loadVoted: Effect.sync(() => votedUnder),
-    save: (promised, voted) =>
-      Effect.sync(() => {
-        saved = Math.max(saved, promised)
-        votedUnder = voted ?? votedUnder
-      }),
-    survivesRestarts: true
-  }
+/** What the nodes of a cluster run. */
+interface TestProgram<A, E, R> {
+  readonly addressOf: (node: NodeId) => string
+  /** Returns a node's layer, at each of its starts. The scope closes when the node stops or crashes. */
+  readonly attach: (self: NodeId, transport: TestTransport) => Effect.Effect<Layer.Layer<A, E, R>, never, Scope.Scope>
+  /** Waits for real work that must take no virtual time. */
+  readonly idle: Effect.Effect<void>
 }
 
-const make = Effect.fnUntraced(function* <A, E, R>(
-  input: TestClusterOptions<A, E, R>
-): Effect.fn.Return<TestCluster<A, E>, E, Exclude<R, TestNodeServices> | Scope.Scope> {
-  const options = yield* checkOptions("TestCluster", Options, input, ["layer"])
-  const { nodes, seed, voters = nodes.slice(0, 3) } = options
+/** Starts the nodes of any program. `finish` runs an effect outside of the nodes, and advances the clock meanwhile. */
+export const startTestCluster = Effect.fnUntraced(function* <A, E, R>(
+  options: typeof ClusterOptions.Type,
+  { addressOf, attach, idle }: TestProgram<A | TestNodeServices, E, R>
+) {
+  const { nodes, seed } = options
   if (!("adjust" in (yield* Clock.Clock))) return yield* fail("needs a TestClock; provide TestClock.layer()")
-  const shared = yield* Effect.context<Exclude<R, TestNodeServices>>()
-  const network = yield* testNetworks[options.membership]({ nodes, voters })
-  const { advance, finish, poll, settle } = yield* makeWaits(options.timeout, seed)
-  const disks = new Map(nodes.map((node) => [node, makeVotes()]))
+  const shared = yield* Effect.context<R>()
+  const network = yield* testNetworks[options.membership]
+  const { advance, finish, poll, settle } = yield* makeWaits(options.timeout, seed, idle)
   const machines = new Map<string, VirtualMachine>()
   const places = new Map(Object.entries(options.machines))
-  const running = new Map<NodeId, TestProcess<A, E>>()
-  const started: Array<TestProcess<A, E>> = []
+  const running = new Map<NodeId, TestProcess<A | TestNodeServices, E>>()
+  const started: Array<TestProcess<A | TestNodeServices, E>> = []
 
   const unknown = (node: NodeId) => fail(`there is no node ${node}; the nodes are ${nodes.join(", ")}`)
   const processOf = (node: NodeId) =>
     Effect.suspend(() => {
       const process = running.get(node)
       if (process !== undefined) return Effect.succeed(process)
-      return disks.has(node) ? fail(`${node} is not running`) : unknown(node)
+      return nodes.includes(node) ? fail(`${node} is not running`) : unknown(node)
     })
 
   const paused = new Set<NodeId>()
@@ -154,7 +142,10 @@ const make = Effect.fnUntraced(function* <A, E, R>(
   const updateLinks = Effect.forEach(
     links,
     ({ from, isCut, to }) =>
-      isCut || (from !== to && (paused.has(from) || paused.has(to))) ? network.cut(from, to) : network.heal(from, to),
+      network[isCut || (from !== to && (paused.has(from) || paused.has(to))) ? "cut" : "heal"](
+        addressOf(from),
+        addressOf(to)
+      ),
     { discard: true }
   )
   const resume = Effect.fnUntraced(function* (node: NodeId) {
@@ -165,13 +156,14 @@ const make = Effect.fnUntraced(function* <A, E, R>(
   })
 
   const launch = Effect.fnUntraced(function* (self: NodeId) {
-    const votes = disks.get(self) ?? (yield* unknown(self))
+    if (!nodes.includes(self)) return yield* unknown(self)
     if (running.has(self)) return yield* fail(`${self} is already running`)
     const place = places.get(self) ?? self
     const machine = machines.get(place) ?? new VirtualMachine()
     machines.set(place, machine)
     const index = started.length
-    const own = { self, votes, network, machine, index, layer: input.layer(self), seed: `${seed} ${index}` }
+    const attached = Effect.flatMap(network.attach(addressOf(self)), (transport) => attach(self, transport))
+    const own = { self, machine, index, attach: attached, seed: `${seed} ${index}` }
     const process = yield* Effect.provideContext(startTestProcess(own), shared)
     running.set(self, process)
     started.push(process)
@@ -185,7 +177,12 @@ const make = Effect.fnUntraced(function* <A, E, R>(
     // SWIM tells two runs of a node apart by the times of their starts.
     yield* advance(1)
   })
-  const join = <X, F>(what: string, node: NodeId, { ended }: TestProcess<A, E>, fiber: Fiber.Fiber<X, F>) =>
+  const join = <X, F>(
+    what: string,
+    node: NodeId,
+    { ended }: TestProcess<A | TestNodeServices, E>,
+    fiber: Fiber.Fiber<X, F>
+  ) =>
     settle<X, F>(what, () => {
       const exit = fiber.pollUnsafe()
       const isCutShort = exit === undefined ? ended() === "crashed" : ended() !== undefined && Exit.hasInterrupts(exit)
@@ -210,7 +207,9 @@ const make = Effect.fnUntraced(function* <A, E, R>(
   const findLeader = Effect.gen(function* () {
     for (const [node, { building }] of running) {
       const built = paused.has(node) ? undefined : building.pollUnsafe()
-      if (built !== undefined && (yield* Context.get(yield* Effect.orDie(built), Election).isLeader)) return node
+      if (built === undefined) continue
+      const election = Context.getOrUndefined(yield* Effect.orDie(built), Election)
+      if (yield* election?.isLeader ?? fail(`${node} has no election, so no node leads`)) return node
     }
     return undefined
   })
@@ -233,7 +232,7 @@ const make = Effect.fnUntraced(function* <A, E, R>(
   }
   yield* Effect.forEach(first, awaitStart)
 
-  return {
+  const cluster: TestCluster<A, E> = {
     run: Effect.fnUntraced(function* (node, effect) {
       const process = yield* processOf(node)
       const { fiber, scope } = yield* process.fork(
@@ -261,7 +260,8 @@ const make = Effect.fnUntraced(function* <A, E, R>(
       ),
     advance,
     start,
-    relocate: (node, machine) => (disks.has(node) ? Effect.sync(() => void places.set(node, machine)) : unknown(node)),
+    relocate: (node, machine) =>
+      nodes.includes(node) ? Effect.sync(() => void places.set(node, machine)) : unknown(node),
     stop: (node) => end(node, "stop"),
     crash,
     kill: (node) => end(node, "crash"),
@@ -278,7 +278,7 @@ const make = Effect.fnUntraced(function* <A, E, R>(
       yield* start(node)
     }),
     partition: Effect.fnUntraced(function* (side) {
-      for (const node of side) if (!disks.has(node)) return yield* unknown(node)
+      for (const node of side) if (!nodes.includes(node)) return yield* unknown(node)
       for (const link of links) link.isCut ||= side.includes(link.from) !== side.includes(link.to)
       yield* updateLinks
     }),
@@ -287,6 +287,20 @@ const make = Effect.fnUntraced(function* <A, E, R>(
       return updateLinks
     })
   }
+  return { cluster, finish }
+})
+
+const make = Effect.fnUntraced(function* <A, E, R>(
+  input: TestClusterOptions<A, E, R>
+): Effect.fn.Return<TestCluster<A, E>, E, Exclude<R, TestNodeServices> | Scope.Scope> {
+  const options = yield* checkOptions("TestCluster", ClusterOptions, input, ["layer"])
+  const libraryNode = makeLibraryNodes(options.nodes, options.voters ?? options.nodes.slice(0, 3))
+  const { cluster } = yield* startTestCluster<A, E, Exclude<R, TestNodeServices>>(options, {
+    addressOf: (node) => node,
+    attach: (self, transport) => Effect.sync(() => Layer.provideMerge(input.layer(self), libraryNode(self, transport))),
+    idle: Effect.void
+  })
+  return cluster
 })
 
 /** Tests a clustered service in one process, on virtual time. */

@@ -1,52 +1,31 @@
-/** The network of a test cluster, and each node's membership on it. */
-import {
-  HeartbeatMembership,
-  type Heartbeats,
-  HeartbeatTransport,
-  type Membership,
-  type NodeId,
-  type PeerCalls,
-  type Refusal,
-  SwimHeartbeats,
-  SwimMembership,
-  SwimTransport
-} from "@coterie/membership"
+/** The network of a test cluster. */
+import { HeartbeatTransport, type Refusal, SwimTransport } from "@coterie/membership"
 import { makeMemoryNetwork, makeSwimMemoryNetwork } from "@coterie/membership/testing"
 import { Effect, Fiber, FiberSet, Layer, type Scope } from "effect"
 
 import { makeTestStreams } from "./testStreams.ts"
 
-/** One kind of membership, with its default timing. A node's address is its id. */
-export interface TestNetwork {
-  /** Takes the node's address until the scope closes, and returns the membership that uses it. */
-  attach(self: NodeId): Effect.Effect<Layer.Layer<Membership | Heartbeats | PeerCalls>, never, Scope.Scope>
-  cut(from: NodeId, to: NodeId): Effect.Effect<void>
-  heal(from: NodeId, to: NodeId): Effect.Effect<void>
-}
+/** A node's end of the network. */
+export type TestTransport =
+  | { readonly swimTransport: Layer.Layer<SwimTransport> }
+  | { readonly heartbeatTransport: Layer.Layer<HeartbeatTransport> }
 
-interface Members {
-  readonly nodes: ReadonlyArray<NodeId>
-  readonly voters: ReadonlyArray<NodeId>
+/** The network for one kind of membership. */
+interface TestNetwork {
+  /** Takes the address until the scope closes. */
+  attach(address: string): Effect.Effect<TestTransport, never, Scope.Scope>
+  cut(from: string, to: string): Effect.Effect<void>
+  heal(from: string, to: string): Effect.Effect<void>
 }
-
-const cluster = "test"
 
 const stopped: Refusal = { _tag: "Refusal", reason: "not_serving", detail: "this node has stopped" }
 
-const swim = Effect.fnUntraced(function* ({
-  nodes,
-  voters
-}: Members): Effect.fn.Return<TestNetwork, never, Scope.Scope> {
-  const network = yield* makeSwimMemoryNetwork
+const swim = Effect.map(makeSwimMemoryNetwork, (network): TestNetwork => {
   const streams = makeTestStreams()
   return {
-    attach: Effect.fnUntraced(function* (self) {
-      const transport = { ...(yield* network.endpoint(self)), streams: yield* streams.listen(self) }
-      return SwimHeartbeats.layer({ voters }).pipe(
-        Layer.provideMerge(SwimMembership.layer({ cluster, self, seeds: nodes, plaintext: true })),
-        Layer.provide(Layer.succeed(SwimTransport, transport)),
-        Layer.orDie
-      )
+    attach: Effect.fnUntraced(function* (address) {
+      const transport = { ...(yield* network.endpoint(address)), streams: yield* streams.listen(address) }
+      return { swimTransport: Layer.succeed(SwimTransport, transport) }
     }),
     cut: (from, to) =>
       Effect.sync(() => {
@@ -61,17 +40,12 @@ const swim = Effect.fnUntraced(function* ({
   }
 })
 
-const heartbeats = Effect.fnUntraced(function* ({ nodes, voters }: Members): Effect.fn.Return<TestNetwork> {
-  const network = yield* makeMemoryNetwork
+const heartbeats = Effect.map(makeMemoryNetwork, (network): TestNetwork => {
   const streams = makeTestStreams()
-  const peers = nodes.map((id) => ({ id, address: id }))
   return {
-    attach: Effect.fnUntraced(function* (self) {
-      const transport = { ...(yield* network.endpoint(self)), streams: yield* streams.listen(self) }
-      return HeartbeatMembership.layer({ cluster, self, voters, peers }).pipe(
-        Layer.provide(Layer.succeed(HeartbeatTransport, servedByOwnFibers(transport))),
-        Layer.orDie
-      )
+    attach: Effect.fnUntraced(function* (address) {
+      const transport = { ...(yield* network.endpoint(address)), streams: yield* streams.listen(address) }
+      return { heartbeatTransport: Layer.succeed(HeartbeatTransport, servedByOwnFibers(transport)) }
     }),
     cut: (from, to) => Effect.map(network.cut(from, to), () => streams.cut(from, to)),
     heal: (from, to) => Effect.map(network.heal(from, to), () => streams.heal(from, to))

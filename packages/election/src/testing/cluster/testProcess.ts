@@ -1,16 +1,12 @@
 /** One run of a node in a test cluster, from its start to its stop or crash. */
-import { type Heartbeats, Membership, type NodeId, type PeerCalls } from "@coterie/membership"
+import type { Heartbeats, Membership, NodeId, PeerCalls } from "@coterie/membership"
 import { Clock, Context, Effect, Exit, type Fiber, Layer, Metric, Random, Scope } from "effect"
 
 import type { VirtualMachine } from "../../deaths/core/VirtualMachine.ts"
 import { DeathProofs } from "../../deaths/DeathProofs.ts"
 import { type VirtualProcess, virtualWitness } from "../../deaths/virtualWitness.ts"
 import type { Election } from "../../Election.ts"
-import { HeartbeatLeaseTransport } from "../../strategies/leasedQuorum/HeartbeatLeaseTransport.ts"
-import { LeasedQuorumElection } from "../../strategies/leasedQuorum/LeasedQuorumElection.ts"
-import { PromiseStore } from "../../strategies/leasedQuorum/PromiseStore.ts"
 import { makeHaltableRuntime } from "./haltableRuntime.ts"
-import type { TestNetwork } from "./testNetwork.ts"
 
 /** The services that a test cluster gives to each node's layer. */
 export type TestNodeServices = Membership | Heartbeats | PeerCalls | Election
@@ -19,7 +15,7 @@ export type TestNodeServices = Membership | Heartbeats | PeerCalls | Election
 export interface TestProcess<A, E> {
   readonly machine: VirtualMachine
   /** Builds the layers. */
-  readonly building: Fiber.Fiber<Context.Context<A | TestNodeServices>, E>
+  readonly building: Fiber.Fiber<Context.Context<A>, E>
   /** Runs an effect on a fiber of this process, with a scope of its own. Both end with the process at the latest. */
   readonly fork: <X, F, R>(
     effect: Effect.Effect<X, F, R>
@@ -37,21 +33,17 @@ export interface TestProcess<A, E> {
 
 interface TestProcessOptions<A, E, R> {
   readonly self: NodeId
-  readonly layer: Layer.Layer<A, E, R>
-  readonly network: TestNetwork
-  readonly votes: PromiseStore["Service"]
+  /** Takes the node's addresses, and returns its layer. A crash closes the scope of this effect, and no other. */
+  readonly attach: Effect.Effect<Layer.Layer<A, E, R>, never, Scope.Scope>
   readonly machine: VirtualMachine
   /** How many processes the cluster has started before this one. */
   readonly index: number
   readonly seed: string
 }
 
-/** It lies between the membership and the election, so that a leader resigns before it leaves. */
-const leaveAtClose = Layer.effectDiscard(Membership.use(({ leave }) => Effect.addFinalizer(() => leave)))
-
 /** Starts a process with its own scheduler, timers, random numbers and metrics. */
 export const startTestProcess = Effect.fnUntraced(function* <A, E, R>(options: TestProcessOptions<A, E, R>) {
-  const { index, layer, machine, network, seed, self, votes } = options
+  const { attach, index, machine, seed, self } = options
   const { halt, interruptAll, interruptHalted, resume, services } = yield* makeHaltableRuntime
   const clock = yield* Clock.Clock
   const virtual: VirtualProcess = {
@@ -71,19 +63,9 @@ export const startTestProcess = Effect.fnUntraced(function* <A, E, R>(options: T
     Effect.forkIn(effect, scope).pipe(Effect.annotateLogs({ node: self }), Effect.provideContext(own))
   let ended: ReturnType<TestProcess<A, E>["ended"]>
 
-  const membership = yield* Scope.provide(network.attach(self), addressScope)
-  const election = LeasedQuorumElection.layer().pipe(
-    Layer.provide([HeartbeatLeaseTransport.layer, Layer.succeed(PromiseStore, votes)]),
-    Layer.provide(leaveAtClose),
-    Layer.provideMerge(membership),
-    Layer.orDie
-  )
+  const layer = yield* Scope.provide(attach, addressScope)
   // With a memo map of its own, a layer that the test has built too is not shared with the test.
-  const build = Layer.buildWithMemoMap(
-    Layer.provideMerge(layer, election),
-    yield* Layer.makeMemoMap,
-    yield* Scope.fork(scope)
-  )
+  const build = Layer.buildWithMemoMap(layer, yield* Layer.makeMemoMap, yield* Scope.fork(scope))
   const building = yield* fork(build)
   const freeAddress = Scope.close(addressScope, Exit.void)
   return {

@@ -11,8 +11,12 @@ const stepMillisMin = 0.001
 /** Reports a mistake of the test. */
 export const fail = (message: string): Effect.Effect<never> => Effect.die(new Error(`TestCluster: ${message}`))
 
-/** Makes ways to wait. Except for `advance`, they give up after `timeout`. */
-export const makeWaits = Effect.fnUntraced(function* (timeout: Duration.Duration, seed: number) {
+/** Makes ways to wait. Except for `advance`, they give up after `timeout`. Each step waits for `idle`. */
+export const makeWaits = Effect.fnUntraced(function* (
+  timeout: Duration.Duration,
+  seed: number,
+  idle: Effect.Effect<void>
+) {
   const clock = yield* Clock.Clock
   // Runs as the test, whoever calls. A caller on a node could be halted halfway, with the clock locked.
   const detach = Effect.runForkWith(yield* Effect.context())
@@ -21,11 +25,11 @@ export const makeWaits = Effect.fnUntraced(function* (timeout: Duration.Duration
   const timeTo = ({ at }: { readonly at: number }) => at - clock.currentTimeMillisUnsafe()
   let stepping: Fiber.Fiber<void> | undefined
 
+  const tick = Effect.suspend(() =>
+    TestClock.adjust(Math.min(stepMillis, ...Array.from(ends, timeTo).filter((rest) => rest >= stepMillisMin)))
+  )
   const step = Effect.suspend(() => {
-    if (stepping === undefined || stepping.pollUnsafe() !== undefined) {
-      const rests = Array.from(ends, timeTo).filter((rest) => rest >= stepMillisMin)
-      stepping = detach(TestClock.adjust(Math.min(stepMillis, ...rests)))
-    }
+    if (stepping === undefined || stepping.pollUnsafe() !== undefined) stepping = detach(Effect.andThen(idle, tick))
     return Fiber.join(stepping)
   })
   const advance = (time: Duration.Input): Effect.Effect<void> =>

@@ -45,8 +45,14 @@ export const limits = {
   maxHeaderSize: 16_384
 }
 
-/** Serves `Routes` on `api.ops` until the scope closes. Fails with `AgentFailed` when the port cannot be opened. */
-export const listen = (config: RuntimeConfig): Layer.Layer<ApiServer, AgentFailed, Health | PeerNetwork | Routes> =>
+/**
+ * Serves `Routes` on `api.ops`, or on the given server, until the scope closes. Fails with `AgentFailed` when the port
+ * cannot be opened.
+ */
+export const listen = (
+  config: RuntimeConfig,
+  given?: Layer.Layer<HttpServer.HttpServer>
+): Layer.Layer<ApiServer, AgentFailed, Health | PeerNetwork | Routes> =>
   Layer.effect(ApiServer, announce(config.api.tls !== undefined)).pipe(
     Layer.provide(
       HttpRouter.serve(Layer.unwrap(guardedRoutes(config)), {
@@ -56,7 +62,7 @@ export const listen = (config: RuntimeConfig): Layer.Layer<ApiServer, AgentFaile
         routerConfig: { maxParamLength: 8192 }
       })
     ),
-    Layer.provide(listener(config.api)),
+    Layer.provide(given ?? listener(config.api)),
     Layer.provide(Layer.succeed(HttpIncomingMessage.MaxBodySize, bodyMax)),
     Layer.provide(NodeHttpServer.layerHttpServices)
   )

@@ -3,7 +3,7 @@ import { Agent } from "node:http"
 import { userInfo } from "node:os"
 
 import * as NodeHttpClient from "@effect/platform-node/NodeHttpClient"
-import { Effect, Layer, Option, Redacted } from "effect"
+import { Context, Effect, Layer, Option, Redacted } from "effect"
 import { HttpClient, HttpClientRequest } from "effect/http"
 
 import { reasonHeader, userHeader } from "../../api/guard/callerHeaders.ts"
@@ -27,6 +27,14 @@ const plainConnections = NodeHttpClient.layerNodeHttpNoAgent.pipe(
       }
     }))
   )
+)
+
+/** In a test cluster, the client that reaches the node in memory. */
+export const GivenClient = Context.Reference<HttpClient.HttpClient | undefined>(
+  "@coterie/node-agent/cli/client/GivenClient",
+  {
+    defaultValue: () => undefined
+  }
 )
 
 /** Trusts the CA that `--ca-file` or `COTERIE_CA_FILE` names. */
@@ -74,7 +82,7 @@ export const httpClient = Layer.effect(
   HttpClient.HttpClient,
   Effect.gen(function* () {
     const token = yield* readToken
-    const plain = yield* HttpClient.HttpClient
+    const plain = (yield* GivenClient) ?? (yield* HttpClient.HttpClient)
     const client = token === undefined ? yield* withLocalToken(plain) : plain
     const [first = "", ...others] = yield* Endpoint
     const toAgent =

@@ -11,13 +11,13 @@ import { PeerNetwork } from "../../peers/PeerNetwork.ts"
 import { announceDrain } from "../drain.ts"
 import { EventLog } from "../events/EventLog.ts"
 import { watchMembers } from "./recordMemberEvents.ts"
-import { startCluster, type GivenTransports } from "./startCluster.ts"
+import { startCluster, type Transports } from "./startCluster.ts"
 
 /** Time to tell the peers that this node leaves. SWIM answers for one more second, so that the news can spread. */
 const leaveTimeout = Duration.seconds(2)
 
 /** Joins the cluster, and leaves it when the scope closes. */
-export const clusterLayer = (config: RuntimeConfig, given: GivenTransports) =>
+export const clusterLayer = (config: RuntimeConfig, given: Transports) =>
   Layer.effectContext(
     Effect.gen(function* () {
       const agents = yield* keepList(config)

@@ -31,6 +31,12 @@ export interface GivenTransports {
   readonly swimTransport?: Layer.Layer<SwimTransport, AgentFailed>
 }
 
+/** What a test cluster gives in addition. */
+export interface Transports extends GivenTransports {
+  /** The transport never leaves this process, so it needs no encryption. */
+  readonly isInMemory?: boolean
+}
+
 /** The cluster services, plus the services that only SWIM or keys provide. */
 export interface StartedCluster {
   readonly services: Context.Context<ClusterServices>
@@ -39,14 +45,14 @@ export interface StartedCluster {
 }
 
 /** Starts it; with a transport given, nothing listens on `peer.listen`. */
-export const startCluster = (config: RuntimeConfig, given: GivenTransports) =>
+export const startCluster = (config: RuntimeConfig, given: Transports) =>
   Effect.mapError(build(config, given), (error) =>
     error instanceof AgentFailed ? error : new AgentFailed({ key: "membership", detail: error.message })
   )
 
 const build = Effect.fnUntraced(function* (
   config: RuntimeConfig,
-  { heartbeatTransport, swimTransport }: GivenTransports
+  { heartbeatTransport, isInMemory = false, swimTransport }: Transports
 ) {
   switch (config.membership.mode) {
     case "swim":
@@ -55,7 +61,7 @@ const build = Effect.fnUntraced(function* (
       const notice = manyVotersNotice(config)
       if (notice !== undefined) yield* Effect.logWarning(notice, { event: "election.many_voters" })
       const sealed = yield* sealWithKeys(config)
-      const services = yield* buildHeartbeats(config, heartbeatTransport, sealed?.seal)
+      const services = yield* buildHeartbeats(config, heartbeatTransport, isInMemory ? undefined : sealed?.seal)
       return { services, swim: undefined, keyring: sealed?.keyring } satisfies StartedCluster
     }
     case "static": {

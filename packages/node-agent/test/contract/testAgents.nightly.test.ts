@@ -1,0 +1,4 @@
+import { describeEntrances } from "./contract.ts"
+import { testAgents } from "./entrances.ts"
+
+describeEntrances(testAgents)
