@@ -1,12 +1,5 @@
 /** The key-value service as a feature of an agent. */
-import {
-  AgentElection,
-  defineFeature,
-  durationBetween,
-  makeAgent,
-  required,
-  withDefault
-} from "@coterie/node-agent/compose"
+import { defineFeature, durationBetween, makeAgent, required, withDefault } from "@coterie/node-agent/compose"
 import { drain } from "@coterie/node-agent/features/drain"
 import { fencedDispatcher, rebalancer } from "@coterie/node-agent/features/rebalancer"
 import { Effect, Layer, Schema } from "effect"
@@ -16,14 +9,6 @@ import { Cpu } from "./Cpu.ts"
 import { http } from "./http.ts"
 import { service } from "./service.ts"
 import { Store } from "./Store.ts"
-
-const note = Layer.unwrap(
-  AgentElection.use(({ namedNotes }) =>
-    namedNotes === undefined
-      ? Effect.die("kv needs an election with fencing tokens")
-      : Effect.succeed(namedNotes.layer("settings"))
-  )
-)
 
 const kv = defineFeature({
   name: "kv",
@@ -36,7 +21,7 @@ const kv = defineFeature({
   layer: (config) =>
     Layer.merge(http(config.kv.port), fencedDispatcher(dispatcher)).pipe(
       Layer.provideMerge(Layer.orDie(service(config.kv.grace))),
-      Layer.provide([note, Store.layer("kv.db"), Cpu.layer])
+      Layer.provide([Store.layer("kv.db"), Cpu.layer])
     )
 })
 

@@ -1,4 +1,4 @@
-import type { Election } from "@coterie/election"
+import type { Election, LeaderNote } from "@coterie/election"
 import { assertKnown, refuseUnknown } from "@coterie/membership/internal/options"
 import { Effect, type FileSystem, Layer, type Types } from "effect"
 
@@ -45,7 +45,7 @@ export interface CustomAgent<F> {
  * The services that a feature of the list needs and no earlier one provides. Whether there is an `Election` shows only
  * at the start.
  */
-type Unmet<List, Provided = Election | Runtime> = List extends readonly [infer First, ...infer Rest]
+type Unmet<List, Provided = Election | LeaderNote | Runtime> = List extends readonly [infer First, ...infer Rest]
   ? Exclude<TypesOf<First>["needs"], Provided> | Unmet<Rest, Provided | TypesOf<First>["provides"]>
   : never
 

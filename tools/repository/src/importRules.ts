@@ -55,6 +55,7 @@ const extended: Readonly<Record<string, ReadonlyArray<string>>> = {
   okToStop: ["check"],
   replicas: ["decommission"],
   restart: ["check", "decommission", "okToStop"],
+  scheduledJobs: ["jobs"],
   slots: ["primaries", "rebalancer"]
 }
 

@@ -12,10 +12,10 @@ import { Effect, Equal, Latch, Predicate, Schedule, Schema, SchemaParser, Schema
 
 import { Election } from "../Election.ts"
 import { askLeader, NoLeader } from "../leadership/askLeader.ts"
-import { onAnyLeader } from "../leadership/preferWorkers.ts"
 import { closeEmptyStructs } from "./closeEmptyStructs.ts"
+import { holdNote, writeTimeout } from "./holdNote.ts"
 import { keepUnknownFields } from "./keepUnknownFields.ts"
-import { LeaderNote, type OpenNote } from "./LeaderNote.ts"
+import { LeaderNote } from "./LeaderNote.ts"
 import { lostField } from "./lostField.ts"
 
 /** Holds this node's copy of a document that only the leader writes. */
@@ -60,9 +60,6 @@ interface Revision<A> {
 /** Leaves room for the name and the version in a note. */
 const bytesMax = 32_000
 
-/** Includes a write to the voters' disks. */
-const writeTimeout = "3 seconds"
-
 const updateTimeout = "20 seconds"
 
 const contentOf = <A>(codec: Schema.Codec<A, Schema.Json>): Schema.Codec<Content<A>, Schema.Json> =>
@@ -75,31 +72,6 @@ const contentOf = <A>(codec: Schema.Codec<A, Schema.Json>): Schema.Codec<Content
       })
     )
   )
-
-/** Opens the note whenever this node leads. Returns a function that changes it, which only the leader can do. */
-const holdNote = Effect.fnUntraced(function* (onText: (text: string) => Effect.Effect<void>) {
-  const election = yield* Election
-  const { open } = yield* LeaderNote
-  let held: OpenNote | undefined
-  const lead = Effect.gen(function* () {
-    const note = yield* open
-    yield* Effect.addFinalizer(() => Effect.sync(() => (held = undefined)))
-    held = note
-    yield* Stream.runForEach(note.texts, onText)
-  })
-  yield* election
-    .whileLeader(lead)
-    .pipe(onAnyLeader, Effect.ignore, Effect.forever, keepRunning("document"), Effect.forkScoped)
-
-  const noLeader = (detail: string) => Effect.fail(new NoLeader({ detail: `${election.self} ${detail}` }))
-  return Effect.fnUntraced(function* (next: (text: string) => Effect.Effect<string, DocumentInvalid>) {
-    if (held === undefined || !(yield* election.isLeader)) return yield* noLeader("does not lead, or is not ready yet")
-    return yield* held.change(next).pipe(
-      Effect.catchTag("LeadershipLost", () => noLeader("lost leadership; the change may have been stored")),
-      Effect.timeoutOrElse({ duration: writeTimeout, orElse: () => noLeader("has not stored the latest change yet") })
-    )
-  })
-})
 
 /**
  * Returns an effect that waits until the copy stands for the stored value. A copy at version 0 is `initial`, which only
@@ -170,7 +142,9 @@ const make = Effect.fnUntraced(function* <A>(options: LeaderDocumentOptions<A>) 
     return stored.version >= own.version ? stored : own
   })
 
-  const changeNote = yield* holdNote((text) =>
+  const given = yield* LeaderNote
+  const note = yield* given.named?.(name) ?? Effect.succeed(given)
+  const changeNote = yield* holdNote(note, (text) =>
     Effect.flatMap(latest(text), adopt).pipe(Effect.catch(({ message }) => Effect.logError(message)))
   )
   /** Stores the wanted revision if it is the next one. Returns what the leader held before. */
@@ -244,9 +218,9 @@ const make = Effect.fnUntraced(function* <A>(options: LeaderDocumentOptions<A>) 
 /** Keeps a small document that only the leader writes, and that any node can change through the leader. */
 export const LeaderDocument = {
   /**
-   * Takes part until the scope closes; every node must run it. It needs a `LeaderNote` that nothing else uses. Fails if
-   * `initial` does not fit the schema or the size limit. An election without fencing tokens is a defect
-   * (`OptionInvalid`).
+   * Takes part until the scope closes; every node must run it. It needs a `LeaderNote` that nothing else uses, except
+   * in an agent, which keeps a note for each name. Fails if `initial` does not fit the schema or the size limit. An
+   * election without fencing tokens is a defect (`OptionInvalid`).
    */
   make
 } as const

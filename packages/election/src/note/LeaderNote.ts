@@ -21,6 +21,8 @@ export interface OpenNote {
   change<E>(next: (text: string) => Effect.Effect<string, E>): Effect.Effect<string, E | LeadershipLost>
 }
 
+type Opening = Effect.Effect<OpenNote, LeadershipLost, LeaderLease | Scope.Scope>
+
 /** Stores a small text that only the leader changes, and that the next leader reads. */
 export class LeaderNote extends Context.Service<
   LeaderNote,
@@ -29,7 +31,12 @@ export class LeaderNote extends Context.Service<
      * Opens the note for the calling work's leadership, inside `whileLeader`, and waits until the text is known. The
      * election must have fencing tokens.
      */
-    readonly open: Effect.Effect<OpenNote, LeadershipLost, LeaderLease | Scope.Scope>
+    readonly open: Opening
+    /**
+     * Starts a separate note for this name, until the scope closes. Every node must do so. A `LeaderDocument` uses it
+     * where it is defined, as in an agent.
+     */
+    readonly named?: ((name: string) => Effect.Effect<{ readonly open: Opening }, never, Scope.Scope>) | undefined
   }
 >()("@coterie/election/LeaderNote") {
   /** An in-memory note that is lost when the process ends, for tests and for a single node. */

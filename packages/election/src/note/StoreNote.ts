@@ -11,22 +11,28 @@ import { LeaderNote, makeOpenNote } from "./LeaderNote.ts"
 /** Provides `LeaderNote` from the store that holds the lease. */
 export const StoreNote = {
   /**
-   * `name` as in the options of `LeaseElection`, default `leader`. A store that keeps no notes is a defect
-   * (`OptionInvalid`).
+   * `name` as in the options of `LeaseElection`, default `leader`. A further note beside the same lease needs a `note`
+   * of 1 to 60 lower-case letters. An invalid option is a defect (`OptionInvalid`).
    */
-  layer: (options: { readonly name?: string } = {}): Layer.Layer<LeaderNote, never, LeaseStore> =>
+  layer: (
+    options: { readonly name?: string; readonly note?: string | undefined } = {}
+  ): Layer.Layer<LeaderNote, never, LeaseStore> =>
     Layer.effect(
       LeaderNote,
-      Effect.flatMap(checkOptions("StoreNote", Options, options), ({ name = "leader" }) => make(name))
+      Effect.flatMap(checkOptions("StoreNote", Options, options), ({ name = "leader", note = "" }) =>
+        make(name, `text${note}`)
+      )
     )
 }
 
-const Options = Schema.Struct({ name: Schema.optionalKey(Schema.String) })
+const Options = Schema.Struct({
+  name: Schema.optionalKey(Schema.String),
+  note: Schema.optionalKey(
+    Schema.String.check(Schema.isPattern(/^[a-z]{1,60}$/, { message: "expected 1 to 60 lower-case letters" }))
+  )
+})
 
-/** The note's name in the store. */
-const note = "text"
-
-const make = Effect.fnUntraced(function* (name: string) {
+const make = Effect.fnUntraced(function* (name: string, note: string) {
   const store = yield* LeaseStore
   const { notes } = store
   const open = Effect.gen(function* () {

@@ -4,7 +4,7 @@
  * A store keeps no time, and never expires a lease. Contenders watch (epoch, seq) change, and measure expiry by their
  * own clocks. So a store needs nothing more than a linearizable compare-and-set.
  */
-import { Context, Effect, Layer, Ref, Schema } from "effect"
+import { Context, Effect, Layer, Schema } from "effect"
 
 import { ProtocolViolation, TimedOut, Unauthorized, Unavailable } from "../ConsensusGroups.ts"
 import { describeReason } from "./describeReason.ts"
@@ -128,50 +128,86 @@ export class LeaseStore extends Context.Service<
   /** Leases in this process, for tests and demos: contenders share the one layer. */
   static readonly layerMemory: Layer.Layer<LeaseStore> = Layer.effect(
     LeaseStore,
-    Effect.map(Ref.make<ReadonlyMap<string, Kept>>(new Map()), (kept) => {
-      const read = (name: string) => Effect.map(Ref.get(kept), (all) => all.get(name) ?? nothingKept)
-      const change = <A>(name: string, from: (now: Kept) => readonly [A, Partial<Kept>]) =>
-        Ref.modify(kept, (all) => {
-          const now = all.get(name) ?? nothingKept
-          const [answer, next] = from(now)
-          return [answer, new Map([...all, [name, { ...now, ...next }]])]
-        })
-      const changeOwn = (name: string, by: Holder, next: Partial<Lease>) =>
-        change(name, ({ lease }) =>
-          isHeld(lease, by) ? [true, { lease: { ...lease, seq: lease.seq + 1, ...next } }] : [false, {}]
-        )
-      return {
-        system: "memory",
-        read: (name) => Effect.map(read(name), ({ lease }) => lease),
-        takeOver: (name, { epochMin, from, holder, ttlMillis }) =>
-          change(name, ({ lease }) =>
-            lease?.epoch === from?.epoch && lease?.seq === from?.seq
-              ? [epochMin, { lease: { holder, epoch: epochMin, seq: 1, ttlMillis } }]
-              : [undefined, {}]
-          ),
-        renew: (name, by) => changeOwn(name, by, {}),
-        release: (name, by) => changeOwn(name, by, { holder: undefined }),
-        notes: {
-          read: (name, note) => Effect.map(read(name), ({ notes }) => notes.get(note)),
-          write: (name, note, { by, from, text }) =>
-            change(name, ({ lease, notes }) =>
-              isHeld(lease, by) && (notes.get(note)?.version ?? 0) === from
-                ? [true, { notes: new Map([...notes, [note, { version: from + 1, text }]]) }]
-                : [false, {}]
-            )
-        }
-      }
+    Effect.sync(() => {
+      const all = new Map<string, Kept>()
+      return storeOver("memory", {
+        read: (name) => Effect.sync(() => all.get(name) ?? nothingKept),
+        change: (name, next) =>
+          Effect.sync(() => {
+            const changed = next(all.get(name) ?? nothingKept)
+            if (changed !== undefined) all.set(name, changed)
+            return changed !== undefined
+          })
+      })
     })
   )
 }
 
-/** What the store in memory keeps under one name. */
-interface Kept {
-  readonly lease: Lease | undefined
-  readonly notes: ReadonlyMap<string, LeaseNote>
+/** A lease and its notes as one value. */
+export interface Kept {
+  readonly lease?: Lease | undefined
+  readonly notes: Readonly<Record<string, LeaseNote>>
+}
+
+export const nothingKept: Kept = { notes: {} }
+
+type Operation = LeaseStoreError["operation"]
+
+/** One linearizable value for each name. */
+interface Registers {
+  read(name: string, operation: Operation): Effect.Effect<Kept, LeaseStoreError>
+  /** Returns false if `next` refuses the current value. */
+  change(
+    name: string,
+    next: (now: Kept) => Kept | undefined,
+    operation: Operation
+  ): Effect.Effect<boolean, LeaseStoreError>
+}
+
+export const storeOver = (system: string, registers: Registers): LeaseStore["Service"] => {
+  const changeOwn = (name: string, by: Holder, operation: "release" | "renew") =>
+    registers.change(
+      name,
+      ({ lease, notes }) =>
+        isHeld(lease, by)
+          ? { notes, lease: { ...lease, seq: lease.seq + 1, holder: operation === "renew" ? by.holder : undefined } }
+          : undefined,
+      operation
+    )
+  return {
+    system,
+    read: (name) => Effect.map(registers.read(name, "read"), ({ lease }) => lease),
+    takeOver: (name, { epochMin, from, holder, ttlMillis }) =>
+      Effect.map(
+        registers.change(
+          name,
+          ({ lease, notes }) =>
+            lease?.epoch === from?.epoch && lease?.seq === from?.seq
+              ? { notes, lease: { holder, epoch: epochMin, seq: 1, ttlMillis } }
+              : undefined,
+          "takeOver"
+        ),
+        (isTaken) => (isTaken ? epochMin : undefined)
+      ),
+    renew: (name, by) => changeOwn(name, by, "renew"),
+    release: (name, by) => changeOwn(name, by, "release"),
+    notes: {
+      read: (name, note) => Effect.map(registers.read(name, "readNote"), (kept) => noteOf(kept, note)),
+      write: (name, note, { by, from, text }) =>
+        registers.change(
+          name,
+          (kept) =>
+            isHeld(kept.lease, by) && (noteOf(kept, note)?.version ?? 0) === from
+              ? { ...kept, notes: { ...kept.notes, [note]: { version: from + 1, text } } }
+              : undefined,
+          "writeNote"
+        )
+    }
+  }
 }
 
 const isHeld = (lease: Lease | undefined, by: Holder): lease is Lease =>
   lease?.holder === by.holder && lease.epoch === by.epoch
 
-const nothingKept: Kept = { lease: undefined, notes: new Map() }
+const noteOf = ({ notes }: Kept, note: string): LeaseNote | undefined =>
+  Object.hasOwn(notes, note) ? notes[note] : undefined

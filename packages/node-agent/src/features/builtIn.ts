@@ -23,7 +23,10 @@ import { slots } from "./slots/feature.ts"
 import { sql } from "./sql/feature.ts"
 import { ui } from "./ui/feature.ts"
 
-/** Lists the built-in features, each after those that it needs. It leaves out `processHost` and `replicas`. */
+/**
+ * Lists the built-in features, each after those that it needs. It leaves out `processHost`, `replicas` and
+ * `scheduledJobs`.
+ */
 export const builtInFeatures = [
   check,
   init,

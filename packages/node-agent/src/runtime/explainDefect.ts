@@ -5,13 +5,14 @@
  * runtime has started it already, and a node has only one handler for each call. The message names what to use
  * instead.
  */
-import { Election, LeaderLease } from "@coterie/election"
+import { Election, LeaderLease, LeaderNote } from "@coterie/election"
 import { Context, Effect } from "effect"
 
 import { AgentFailed } from "../AgentFailed.ts"
 
 /** Fails with `AgentFailed` if it knows the defect, and dies with the defect otherwise. */
 export const explainDefect = (feature: string, defect: unknown): Effect.Effect<never, AgentFailed> => {
+  if (defect instanceof AgentFailed) return Effect.fail(defect)
   if (Context.isServiceNotFoundError(defect)) return Effect.fail(missingService(feature, defect.key))
   const [, name] = /^(?:call|rider) (\S+) is already (?:answered )?on this node$/.exec(String(defect)) ?? []
   return name === undefined ? Effect.die(defect) : Effect.fail(startedTwice(feature, name))
@@ -27,12 +28,20 @@ const missingService = (feature: string, key: string): AgentFailed => {
       key: "election.strategy",
       detail: `is none, but ${feature} needs Election; set it to voters or store`
     })
+  if (key === LeaderNote.key)
+    return new AgentFailed({
+      key: "election.strategy",
+      detail: `keeps no notes, but ${feature} needs LeaderNote; set it to voters or store`
+    })
   if (key === LeaderLease.key)
     return new AgentFailed({
       key: "features",
       detail: `${feature} needs LeaderLease, which exists only while an agent leads; wrap a dispatcher in fencedDispatcher, and run other work in whileLeading of AgentElection`
     })
-  const owner = /^@coterie\/node-agent\/features\/(\w+)\//.exec(key)?.[1]
+  const owner =
+    key === "@coterie/election/ScheduledJobs"
+      ? "scheduledJobs"
+      : /^@coterie\/node-agent\/features\/(\w+)\//.exec(key)?.[1]
   const needed = owner === undefined ? `a feature that provides ${key}` : `the feature ${owner}`
   return new AgentFailed({
     key: "features",

@@ -1,5 +1,4 @@
 /** Starts the runtime, then each feature in its order, then the API. The agent stops in the reverse order. */
-import { Election } from "@coterie/election"
 import { Heartbeats, Membership } from "@coterie/membership"
 import { Context, Effect, Layer } from "effect"
 import type { HttpServer } from "effect/http"
@@ -22,7 +21,7 @@ import { clusterLayer } from "./cluster/clusterLayer.ts"
 import { completeJoin } from "./cluster/completeJoin.ts"
 import type { Transports } from "./cluster/startCluster.ts"
 import { reportCredentials } from "./credentials/reportCredentials.ts"
-import { AgentElection } from "./election/AgentElection.ts"
+import { electedServices } from "./election/electedServices.ts"
 import { electionLayer } from "./election/electionLayer.ts"
 import { serveElection } from "./election/handlers.ts"
 import { makeEngineHealth } from "./engines/makeEngineHealth.ts"
@@ -91,8 +90,7 @@ const startFeatures = Effect.fnUntraced(function* (
 ) {
   yield* serveRuntime(features)
   yield* reportCredentials
-  const { election } = yield* AgentElection
-  const elected: Context.Context<never> = election ? Context.make(Election, election) : Context.empty()
+  const elected = yield* electedServices
   const membership = yield* Membership
   let provided = Context.makeUnsafe<unknown>(new Map())
   for (const feature of features) {

@@ -17,7 +17,7 @@ it.each([
   ["init --directory x", "--directory is now called --folder"],
   ["status n1", 'coterie status does not expect "n1"'],
   ["undrain", "NODE is missing"],
-  ["jobs", "NAME is missing"],
+  ["jobs --store sqlite:jobs.db", "name the jobs to read from the store, such as shop.report"],
   ["token create ann", "--role is missing"],
   ["check --tls-ca", "--tls-ca needs a value: FILE"],
   ["restart --by rack", '--by cannot be "rack": expected one of node, host, zone'],

@@ -36,6 +36,7 @@ const sections = Object.entries({
   Rebalancer: /^(rebalancer|drain)_/,
   Replicas: /^replicas_/,
   Shards: /^shards_/,
+  "Scheduled jobs": /^jobs_/,
   "Every package": /^background_/,
   "The agent": /^/
 })

@@ -4,6 +4,7 @@ import { OpenApi } from "effect/http-api"
 
 import { neededRole } from "../../src/api/guard/core/access.ts"
 import { ProfilesApi } from "../../src/api/profiles.ts"
+import { JobsApi } from "../../src/features/jobs/api.ts"
 import { DisksApi } from "../../src/features/processHost/api.ts"
 import { GroupBackupApi, GroupListApi, ReplicasApi } from "../../src/features/replicas/api/routes.ts"
 import { AgentApi } from "../../src/index.ts"
@@ -18,7 +19,7 @@ interface BodySchema {
 }
 
 const { components, paths, tags } = OpenApi.fromApi(
-  AgentApi.add(ReplicasApi, GroupListApi, GroupBackupApi, ProfilesApi, DisksApi)
+  AgentApi.add(ReplicasApi, GroupListApi, GroupBackupApi, ProfilesApi, DisksApi, JobsApi)
 )
 
 const fieldsOf = ({ $ref, anyOf = [], properties = {} }: BodySchema = {}): Array<string> =>

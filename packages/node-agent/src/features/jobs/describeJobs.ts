@@ -70,9 +70,9 @@ export const nagiosJobs = (jobs: ReadonlyArray<ReportedJob>, nowMillis: number):
 }
 
 /** 0 for "never", so that an alert on the age fires for it too. */
-const seconds = (time: string | null): number => (time === null ? 0 : millisOf(time) / 1000)
+export const seconds = (time: string | null): number => (time === null ? 0 : millisOf(time) / 1000)
 
-const outcomes = ["succeeded", "failed", "running", "interrupted", "unknown"] as const
+export const outcomes = ["succeeded", "failed", "running", "interrupted", "unknown"] as const
 
 /** Without `jobs`, there is only `coterie_jobs_up 0`. The label is `name`, because Prometheus sets `job` itself. */
 export const prometheusJobs = (

@@ -18,8 +18,10 @@ export const jobsFlags = {
     Flag.optional
   ),
   names: Argument.String("name").pipe(
-    Argument.withDescription("The jobs: APPLICATION.JOB for openJobs, or the --name of lead --period"),
-    Argument.variadic({ min: 1 })
+    Argument.withDescription(
+      "The jobs: APPLICATION.JOB for openJobs, the --name of lead --period, or an agent's job (default: all of an agent's)"
+    ),
+    Argument.variadic()
   )
 }
 

@@ -18,7 +18,8 @@ export const lease = defineFeature({
   elections: {
     store: {
       layer: (config) => Layer.unwrap(Effect.map(layers, ({ leaseElection }) => leaseElection(config))),
-      note: (config) => Layer.unwrap(Effect.map(layers, ({ leaseNote }) => leaseNote(config)))
+      note: (config) => Layer.unwrap(Effect.map(layers, ({ leaseNote }) => leaseNote(config))),
+      namedNote: (config, name) => Layer.unwrap(Effect.map(layers, ({ leaseNote }) => leaseNote(config, name)))
     }
   }
 })

@@ -1,4 +1,5 @@
 /** The election by a lease, and the operators' overrides beside that lease. */
+import { hash } from "node:crypto"
 import { readFile } from "node:fs/promises"
 import { join } from "node:path"
 
@@ -8,6 +9,7 @@ import { Cause, Context, Effect, Layer, Option, Predicate, Schema } from "effect
 
 import { AgentFailed } from "../../AgentFailed.ts"
 import { openStateFolder } from "../../config/files/stateFolder.ts"
+import { noteFileOf } from "../../runtime/election/namedNotes.ts"
 import { addressProblem, type LeaseConfig, storeOf } from "./config.ts"
 
 /** Several clusters may share a store. Kubernetes allows no slash in a name. */
@@ -27,18 +29,27 @@ export const leaseElection = (config: LeaseConfig) =>
     )
   ).pipe(Layer.provideMerge(storeLayer(config)))
 
-/** The leader's note. A leader that finds it empty fills it with what this agent kept as a voter of `leased`. */
-export const leaseNote = (config: LeaseConfig) =>
+/** A store takes only letters in the name of a note. Stored data depends on this. */
+const inLetters = (name: string): string =>
+  hash("sha256", name)
+    .slice(0, 20)
+    .replaceAll(/\d/g, (digit) => "ghijklmnop".charAt(Number(digit)))
+
+/** The leader's note, or a further one. A leader that finds it empty fills it with what this agent kept as a voter. */
+export const leaseNote = (config: LeaseConfig, name?: string) =>
   Layer.effect(
     LeaderNote,
     Effect.gen(function* () {
       const { open } = yield* LeaderNote
-      const former = yield* formerNote(config)
+      const former = yield* formerNote(config, name)
       return {
         open: Effect.tap(open, (note) => note.change((text) => Effect.succeed(text === "" ? former : text)))
       }
     })
-  ).pipe(Layer.provide(StoreNote.layer({ name: leaseName(config) })), Layer.provide(noteStore(config)))
+  ).pipe(
+    Layer.provide(StoreNote.layer({ name: leaseName(config), note: name && inLetters(name) })),
+    Layer.provide(noteStore(config))
+  )
 
 /**
  * The note has connections of its own, except in Kubernetes and Redis: there the election's store puts it back after a
@@ -87,8 +98,8 @@ const formerTerm = Effect.fnUntraced(function* (config: LeaseConfig) {
 const decodeNote = Schema.decodeUnknownEffect(Schema.fromJsonString(Schema.Struct({ text: Schema.String })))
 
 /** Empty for an agent that never voted. */
-const formerNote = Effect.fnUntraced(function* (config: LeaseConfig) {
-  const path = join(yield* openStateFolder(config), "decisions.json")
+const formerNote = Effect.fnUntraced(function* (config: LeaseConfig, name: string | undefined) {
+  const path = join(yield* openStateFolder(config), noteFileOf(name))
   return yield* Effect.tryPromise(() => readFile(path, "utf8")).pipe(
     Effect.flatMap(decodeNote),
     Effect.map(({ text }) => text),
@@ -98,7 +109,7 @@ const formerNote = Effect.fnUntraced(function* (config: LeaseConfig) {
         : Effect.fail(
             new AgentFailed({
               key: "node.stateFolder",
-              detail: `${path} cannot be read; put another voter's copy in its place, or delete it if coterie drain shows the decisions already`
+              detail: `${path} cannot be read; put another voter's copy in its place, or delete it if an agent has led by the lease already`
             })
           )
     )

@@ -11,7 +11,7 @@ export interface ElectionStrategy<Config = RuntimeConfig> {
   layer(config: Config): Layer.Layer<Election, AgentFailed, ClusterServices>
   /** Where the leader keeps operators' drains, pins and pauses. Without it, the agents accept none. */
   note?(config: Config): Layer.Layer<LeaderNote, AgentFailed, Election | ClusterServices>
-  /** A further register of the same kind, for a feature's own state. */
+  /** A further register of the same kind, for a feature's documents and scheduled jobs. */
   namedNote?(config: Config, name: string): Layer.Layer<LeaderNote, AgentFailed, Election | ClusterServices>
 }
 

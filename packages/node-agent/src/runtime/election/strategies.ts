@@ -26,6 +26,7 @@ import { type OwnList, termFloor, voterIds } from "../../peers/agents/core/ownLi
 import type { KeptAgents } from "../../peers/agents/keepList.ts"
 import type { ElectionStrategy } from "./AgentElection.ts"
 import { changingElection } from "./changingElection.ts"
+import { noteFileOf } from "./namedNotes.ts"
 
 /** The strategy that every agent has. A node without a vote follows the election. */
 export const builtInStrategies = (agents: KeptAgents): Readonly<Record<string, ElectionStrategy>> => ({
@@ -39,18 +40,14 @@ export const builtInStrategies = (agents: KeptAgents): Readonly<Record<string, E
         ? Layer.provideMerge(markFounder(agents), changingElection(agents, layerFor))
         : layerFor(agents.current())
     },
-    note: (config) => votersNote(config, agents, { file: "decisions.json" }),
-    namedNote: (config, name) => votersNote(config, agents, { file: join("notes", `${name}.json`), name })
+    note: (config) => votersNote(config, agents),
+    namedNote: (config, name) => votersNote(config, agents, name)
   }
 })
 
-const votersNote = (
-  config: RuntimeConfig,
-  agents: KeptAgents,
-  { file, name }: Parameters<typeof VotersNote.layer>[0]
-) =>
+const votersNote = (config: RuntimeConfig, agents: KeptAgents, name?: string) =>
   Layer.unwrap(
-    Effect.map(openStateFolder(config), (folder) => VotersNote.layer({ file: join(folder, file), name }))
+    Effect.map(openStateFolder(config), (folder) => VotersNote.layer({ file: join(folder, noteFileOf(name)), name }))
   ).pipe(
     Layer.provide(changingVoters(agents)),
     Layer.catchTag("NoteFileFailed", (failure) => Layer.effectContext(damagedNote(failure)))

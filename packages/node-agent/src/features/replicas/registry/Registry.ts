@@ -7,6 +7,7 @@ import { Context, Duration, Effect, Layer, Schema, Struct } from "effect"
 
 import { AgentFailed } from "../../../AgentFailed.ts"
 import { LeaderUnavailable } from "../../../api/problems.ts"
+import { CurrentConfig } from "../../../config/CurrentConfig.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
 import { decodeStored } from "../../../system/storedJson.ts"
 import { GroupChangeRefused } from "../model/errors.ts"
@@ -36,7 +37,7 @@ export type RegistryNotes = ReadonlyArray<LeaderNote["Service"]>
 /** Keeps this voter's copies until the scope closes. */
 export const serveRegistryNotes = Effect.gen(function* () {
   const { namedNotes } = yield* AgentElection
-  if (namedNotes === undefined)
+  if (namedNotes === undefined || (yield* CurrentConfig).election.strategy === "store")
     return yield* new AgentFailed({
       key: "election.strategy",
       detail: "must be voters, because the agents' voters keep the registry of groups"
