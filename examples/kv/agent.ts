@@ -2,7 +2,7 @@
 import { defineFeature, durationBetween, makeAgent, required, withDefault } from "@coterie/node-agent/compose"
 import { drain } from "@coterie/node-agent/features/drain"
 import { fencedDispatcher, rebalancer } from "@coterie/node-agent/features/rebalancer"
-import { Effect, Layer, Schema } from "effect"
+import { Layer, Schema } from "effect"
 
 import { dispatcher } from "./balance.ts"
 import { Cpu } from "./Cpu.ts"

@@ -59,6 +59,8 @@ export class ScheduledJobs extends Context.Service<
       options: RunOnceOptions,
       job: Effect.Effect<unknown, E, R>
     ) => Effect.Effect<RunResult, E | JobInterrupted, Exclude<R, LeaderLease>>
+    /** The names of the jobs that this process schedules now. */
+    readonly scheduled: Effect.Effect<ReadonlyArray<string>>
     /** Reads how the last run of the job went, in whichever process. That can take up to 10 s. */
     readonly status: (name: string) => Effect.Effect<JobStatus, LeaseStoreError>
   }
@@ -108,7 +110,9 @@ const make = Effect.fnUntraced(function* (settings: Parameters<typeof makeJobs>[
     ({ stop }) => stop
   )
   const jobs = yield* open
+  const schedules = new Set<{ readonly name: string }>()
   return ScheduledJobs.of({
+    scheduled: Effect.sync(() => [...new Set([...schedules].map(({ name }) => name))]),
     status: jobs.status,
     runOnce: (options, job) => runOnce(jobs, options, job),
     schedule: Effect.fnUntraced(function* (scheduled, job) {
@@ -117,6 +121,8 @@ const make = Effect.fnUntraced(function* (settings: Parameters<typeof makeJobs>[
       const { cron, periodMillis } = yield* checkCron(given)
       const options = { name, timeout, period: periodMillis }
       yield* Effect.andThen(checkJobOptions(options, "scheduledJob"), leaseNameOf("scheduledJob", settings.name, name))
+      schedules.add(options)
+      yield* Effect.addFinalizer(() => Effect.sync(() => schedules.delete(options)))
       const runs = yield* FiberSet.make()
       // Its own, so that it stops while the services of its job are still open.
       const own = yield* open

@@ -58,6 +58,7 @@ const build = Effect.fnUntraced(function* (input: HeartbeatOptionsInput) {
     setMetadata: makeSetMetadata(node.publishMetadata)
   })
   const calls = PeerCalls.of({
+    cluster: options.cluster,
     addressOf: (peer) => Effect.sync(() => node.addressOf(peer)),
     call: makeCall(node, exchange),
     answer: inbound.answer,

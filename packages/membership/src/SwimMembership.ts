@@ -81,7 +81,7 @@ const build = Effect.fnUntraced(function* (input: SwimOptionsInput) {
   const keyring = "keyring" in keys ? withoutKeys(keys.keyring) : undefined
   return Context.make(Membership, membership).pipe(
     Context.add(Swim, makeSwimOperations(node, { publisher, passages, roundTrips }, keyring)),
-    Context.add(PeerCalls, node.peerCalls)
+    Context.add(PeerCalls, { ...node.peerCalls, cluster: options.cluster })
   )
 })
 

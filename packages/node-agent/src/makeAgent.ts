@@ -49,10 +49,15 @@ type Unmet<List, Provided = Election | LeaderNote | Runtime> = List extends read
   ? Exclude<TypesOf<First>["needs"], Provided> | Unmet<Rest, Provided | TypesOf<First>["provides"]>
   : never
 
+/** As the type of `this`, it stands in the first line of the compiler's error. */
+type ServiceProblem<Missing> = [Missing] extends [never]
+  ? unknown
+  : ["no earlier feature provides this service", Missing]
+
 /**
  * Makes an agent with these features. They start in this order, and each may use the services of those before it. A
  * missing service is a type error. Throws if two features claim the same name, key, kind of engine or election
- * strategy.
+ * strategy, or if `reloadable` has an unknown key.
  *
  * @example
  *   import { makeAgent } from "@coterie/node-agent/compose"
@@ -62,7 +67,8 @@ type Unmet<List, Provided = Election | LeaderNote | Runtime> = List extends read
  *   makeAgent([drain, groups]).main()
  */
 export function makeAgent<const List extends ReadonlyArray<Feature>>(
-  features: List & ([Unmet<List>] extends [never] ? unknown : { readonly missingService: Unmet<List> })
+  this: NoInfer<ServiceProblem<Unmet<List>>>,
+  features: List
 ): CustomAgent<List[number]>
 export function makeAgent(features: ReadonlyArray<Feature>): object {
   const twice = features.find(({ name }, index) => features.findIndex((other) => other.name === name) < index)

@@ -10,3 +10,8 @@ export const version: string = manifest.version
 export const ProgramVersion = Context.Reference<string>("@coterie/node-agent/ProgramVersion", {
   defaultValue: () => version
 })
+
+/** The name of the running program, which messages and remedies use. */
+export const ProgramName = Context.Reference<string>("@coterie/node-agent/ProgramName", {
+  defaultValue: () => "coterie"
+})

@@ -5,7 +5,8 @@ import { join } from "node:path"
 import { ConsensusGroups, InMemoryGroups, LeaseElection, LeaseStore } from "@coterie/election"
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, it } from "@effect/vitest"
-import { Context, Duration, Effect, Layer, Redacted, References, Schema } from "effect"
+import { Cause, Console, Context, Duration, Effect, Layer, Redacted, References, Schema } from "effect"
+import { Command } from "effect/cli"
 import { HttpServerResponse } from "effect/http"
 import { HttpApiEndpoint, HttpApiGroup } from "effect/http-api"
 
@@ -27,9 +28,12 @@ import {
   Status,
   statusField
 } from "../src/compose.ts"
+import { check } from "../src/features/check/feature.ts"
 import { drain } from "../src/features/drain/feature.ts"
 import { Workloads } from "../src/features/drain/Workloads.ts"
 import { groups } from "../src/features/groups/feature.ts"
+import { ProgramName } from "../src/version.ts"
+import { callProgram } from "./cli/callProgram.ts"
 import { eventually } from "./swimFleet.ts"
 import { temporaryFolder } from "./temporaryFolder.ts"
 
@@ -56,6 +60,12 @@ const claiming = (section: string, key: string) =>
 const starting = (name: string, start: Effect.Effect<void, never, Runtime>) =>
   defineFeature({ name, layer: () => Layer.effectDiscard(start) })
 
+const reloading = (...reloadable) => makeAgent([{ ...claiming("backups", "target"), reloadable }])
+
+const noDisk = () => {
+  throw new Error("no disk")
+}
+
 const field = (name: string) => statusField({ name, schema: Schema.Int, line: String })
 
 const listAt = (path: `/${string}`) =>
@@ -68,6 +78,38 @@ describe("an agent's command line", () => {
     const { description, name } = commandLine([], { name: "keeper", description: "Keeps backups" })
     assert.deepStrictEqual([name, description], ["keeper", "Keeps backups"])
   })
+
+  it("calls the program by its name in messages and remedies, but leaves its own commands' data alone", async () => {
+    const text = "run coterie status, and chown coterie /etc/coterie"
+    const commands = [
+      Command.make("get", {}, () => Console.log(text)),
+      Command.make("fail", {}, () => Effect.fail(new Error(text)))
+    ]
+    const root = commandLine([check, { name: "mine", commands }], { name: "keeper" })
+    assert.strictEqual(
+      (await callProgram("fail", root)).err,
+      "keeper: run keeper status, and chown coterie /etc/coterie"
+    )
+    assert.strictEqual((await callProgram("get", root)).out, text)
+    assert.match((await callProgram("explain agent.down", root)).out, /keeper [a-z]/)
+    for (const name of ["", ...root.subcommands.flatMap((group) => group.commands.map((one) => one.name))])
+      assert.notMatch((await callProgram(`${name} --help`, root)).out, /(^|\s)coterie [a-z]/)
+  })
+
+  it.live("calls the program by its name in the findings of its agent", () =>
+    Effect.gen(function* () {
+      const finding = { code: "mine.off", level: "problem", members: [], summary: "off", remedy: "run coterie reload" }
+      const read = Effect.succeed({ findings: [finding] })
+      const custom = makeAgent([
+        starting(
+          "mine",
+          Status.use((status) => status.reportFindings("mine", { read }))
+        )
+      ])
+      const agent = yield* Layer.build(custom.layer(yield* custom.configFrom(alone)))
+      assert.include((yield* request(agent, "/v1/status")).text, '"remedy":"run keeper reload"')
+    }).pipe(Effect.provideService(ProgramName, "keeper"), Effect.scoped, quiet)
+  )
 })
 
 describe("a feature", () => {
@@ -99,6 +141,33 @@ describe("a feature", () => {
     assert.throws(() => makeAgent([claiming("election", "lease")]), 'the feature mine adds "lease" to election')
     assert.throws(() => makeAgent([claiming("api", "hosts")]), "the section api belongs to the runtime")
   })
+
+  it("cannot list a key in reloadable that it does not declare, nor can an engine", () => {
+    reloading("backups", "backups.target")
+    assert.throws(() => reloading("backups.tagret"), /feature mine lists "backups.tagret".*did you mean backups.target/)
+    assert.throws(() => reloading("membership.interval"), "list only keys that it declares")
+    const fake = defineEngine({ keys: { password: optional(Secret, "Its password.") }, reloadable: ["pasword"] })
+    assert.throws(() => makeAgent([{ name: "mine", engines: { fake } }]), /engine fake.*did you mean password/)
+  })
+
+  for (const [how, fields] of Object.entries({
+    "its layer dies": { layer: () => Layer.effectDiscard(Effect.sync(noDisk)) },
+    "its layer fails with an error of its own": { layer: () => Layer.effectDiscard(Effect.fail("no disk")) },
+    "its layer cannot be loaded": { layer: async () => noDisk() },
+    "its events cannot be loaded": { events: async () => noDisk() },
+    "its check throws": { check: noDisk }
+  }))
+    it.live(`is named in the first line if ${how}`, () =>
+      Effect.gen(function* () {
+        const custom = makeAgent([{ name: "backups", ...fields }])
+        const start = Effect.flatMap(
+          Effect.suspend(() => custom.configFrom(alone)),
+          (config) => Layer.build(custom.layer(config))
+        )
+        const [first] = Cause.pretty(yield* Effect.flip(Effect.sandbox(start))).split("\n")
+        assert.match(first, /the feature backups failed to .*: no disk$/)
+      }).pipe(Effect.scoped, quiet)
+    )
 
   it("cannot be listed twice, or add subcommands to a command that no feature has", () => {
     assert.throws(() => makeAgent([drain, drain]), "the feature drain is listed twice")

@@ -7,7 +7,6 @@ import { Membership, PeerCalls } from "@coterie/membership"
 import { checkOptions, type OptionInvalid, type OptionsInput } from "@coterie/membership/internal/options"
 import { Context, Effect, Layer, Schema } from "effect"
 
-import { ClusterName } from "./shards/model/KindFacts.ts"
 import { shardSetOptions } from "./shards/model/ShardsOptions.ts"
 import { KindSupervisor } from "./shards/node/KindSupervisor.ts"
 import { ShardDirectory } from "./shards/node/ShardDirectory.ts"
@@ -58,7 +57,7 @@ export const ShardCluster = {
       Effect.map(checkOptions("ShardCluster", Options, input), (options) =>
         clusterLayer(options).pipe(
           Layer.catchTag("OptionInvalid", (error) => Layer.effectContext<Provided, never, never>(refuseOption(error))),
-          Layer.flatMap((all) => Layer.succeedContext(Context.add(namedOnly(all), ClusterName, options.name)))
+          Layer.flatMap((all) => Layer.succeedContext(namedOnly(all)))
         )
       )
     )

@@ -74,6 +74,8 @@ export interface PeerStreams {
 export class PeerCalls extends Context.Service<
   PeerCalls,
   {
+    /** The name of the cluster, as the option `cluster` of its membership gives it. */
+    readonly cluster?: string | undefined
     /** Where the peer is reached now, or undefined when no address is known. */
     addressOf(peer: NodeId): Effect.Effect<string | undefined>
     /** Calls a peer and returns its response. Fails with `CallFailed`; nothing is retried. */

@@ -13,7 +13,7 @@ import { agentCommand, configCommand } from "./commands.ts"
 import { completionCommand, helpCommand, versionCommand } from "./help/commands.ts"
 import { token } from "./tokenCommand.ts"
 
-/** How `--help`, `version`, `status` and the completions present the program, and how it runs. */
+/** How `--help`, `version`, `status`, messages and the completions present the program, and how it runs. */
 export interface Program {
   readonly name?: string
   readonly description?: string

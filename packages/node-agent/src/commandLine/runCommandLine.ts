@@ -7,6 +7,8 @@ import { Version } from "../cli/help/withHelp.ts"
 import { builtIns } from "../cli/options.ts"
 import { printable } from "../cli/print/table.ts"
 import { missingCommands } from "../core/missingCommands.ts"
+import { builtInCommands, withProgramName } from "../core/programName.ts"
+import { ProgramName } from "../version.ts"
 import type { commandLine } from "./commandLine.ts"
 import { printHelp } from "./help/commands.ts"
 import { specAt } from "./help/commandSpecs.ts"
@@ -18,14 +20,16 @@ export const runCommandLine = Effect.fnUntraced(function* (root: Root, args: Rea
   const console = yield* Console.Console
   let hasPrinted = false as boolean
   const noteMissing = makeNotes(root, (note) => console.error(note))
+  const named = (word: unknown) => (Predicate.isString(word) ? withProgramName(word, root.name) : word)
+  const printsUsersData = isUsersCommand(root, args)
   const own: Partial<Console.Console> = {
     log: (...words: ReadonlyArray<unknown>) => {
       hasPrinted = true
-      console.log(...words)
+      console.log(...(printsUsersData ? words : words.map(named)))
       noteMissing(words)
     },
     error: (...words: ReadonlyArray<unknown>) => {
-      console.error(...words)
+      console.error(...words.map(named))
       noteMissing(words)
     }
   }
@@ -37,6 +41,7 @@ export const runCommandLine = Effect.fnUntraced(function* (root: Root, args: Rea
         get: (all, name): unknown => Reflect.get(Object.hasOwn(own, name) ? own : all, name)
       })
     ),
+    Effect.provideService(ProgramName, root.name),
     Effect.provideService(CliOutput.Presenter, presenterOf(root)),
     Effect.provideService(CliConfig.CliConfig, { builtIns }),
     Effect.exit
@@ -44,14 +49,21 @@ export const runCommandLine = Effect.fnUntraced(function* (root: Root, args: Rea
   if (Exit.isSuccess(exit)) return exitCode.ok
   const { code, text } = yield* outcomeOf(root, exit.cause)
   if (text === "") return code
-  const message = withoutPasswords(text, args)
+  const message = withProgramName(withoutPasswords(text, args), root.name)
   // A configuration has a line for each problem: each begins like the others.
-  yield* Console.error(message.replace(/^/gm, "coterie: "))
-  noteMissing([message])
+  yield* Console.error(message.replace(/^/gm, () => `${root.name}: `))
+  noteMissing([text])
   if (wantsJson(args) && !hasPrinted)
     yield* Console.log(JSON.stringify({ schema: "error/v1", exitCode: code, message }))
   return code
 })
+
+/** What a feature's own command prints may be data, which must stay as it is. */
+const isUsersCommand = (root: Root, args: ReadonlyArray<string>): boolean => {
+  const names = new Set(root.subcommands.flatMap(({ commands }) => commands.map(({ name }) => name)))
+  const command = args.find((word) => names.has(word))
+  return command !== undefined && !builtInCommands.has(command)
+}
 
 /**
  * Makes a function that reads what was printed. It prints one note for each recommended command that this program

@@ -38,10 +38,10 @@ const writeFilesWhole = (): void => {
   })
 }
 
-const endProcess = (code: number, outputError: NodeJS.ErrnoException | null): never => {
+const endProcess = (program: string, code: number, outputError: NodeJS.ErrnoException | null): never => {
   // A reader that has seen enough, such as head, closes the pipe: that is no failure, and does not undo one.
   if (outputError === null || outputError.code === "EPIPE") return process.exit(code)
-  process.stderr.write(`coterie: the output is incomplete: ${outputError.message}\n`)
+  process.stderr.write(`${program}: the output is incomplete: ${outputError.message}\n`)
   return process.exit(exitCode.internal)
 }
 
@@ -49,7 +49,7 @@ const endProcess = (code: number, outputError: NodeJS.ErrnoException | null): ne
 export const runMain = (root: ReturnType<typeof commandLine>, { savesMemory = false }: Program = {}): void => {
   let code: number = exitCode.ok
   writeFilesWhole()
-  process.stdout.on("error", (error: Error) => endProcess(code, error))
+  process.stdout.on("error", (error: Error) => endProcess(root.name, code, error))
   const stopSignal = listenForSignals(() => fiber.interruptUnsafe())
   const fiber = Stdio.Stdio.use(({ args }) => args).pipe(
     Effect.flatMap((args) => runCommandLine(root, args)),
@@ -61,6 +61,6 @@ export const runMain = (root: ReturnType<typeof commandLine>, { savesMemory = fa
   )
   // The event for a failure of the last write would come too late.
   fiber.addObserver((exit) =>
-    endProcess(Exit.isSuccess(exit) ? exit.value : exitCode.interrupted, process.stdout.errored)
+    endProcess(root.name, Exit.isSuccess(exit) ? exit.value : exitCode.interrupted, process.stdout.errored)
   )
 }

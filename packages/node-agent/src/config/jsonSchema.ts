@@ -6,6 +6,8 @@
  */
 import { Schema, SchemaAST } from "effect"
 
+import { hasRedacted } from "./sources/schemaKeys.ts"
+
 type Json = Readonly<Record<string, unknown>>
 
 /** The text of `coterie.schema.json`. */
@@ -27,7 +29,9 @@ const convert = (ast: SchemaAST.AST): Json => {
 
 const sectionOf = ({ indexSignatures: [open], propertySignatures }: SchemaAST.Objects): Json => {
   const keys = propertySignatures.filter(({ type }) => !SchemaAST.isNever(type))
-  const required = keys.filter(({ type }) => !isOptional(type)).map(({ name }) => name)
+  const mayBeInFile = ({ name, type }: SchemaAST.PropertySignature) =>
+    hasRedacted(type) && keys.some((other) => other.name === `${String(name)}_file`)
+  const required = keys.filter((key) => !isOptional(key.type) && !mayBeInFile(key)).map(({ name }) => name)
   return {
     type: "object",
     properties: Object.fromEntries(keys.map(({ name, type }) => [name, keyOf(type)])),

@@ -8,7 +8,7 @@ import { dirname } from "node:path"
 import { Effect, Result, type Schema } from "effect"
 
 import { ConfigInvalid, invalid } from "./ConfigInvalid.ts"
-import { readNamedFiles } from "./files/namedFiles.ts"
+import { fillRequiredSecrets, readNamedFiles } from "./files/namedFiles.ts"
 import { readBounded } from "./files/readBounded.ts"
 import type { RuntimeConfig } from "./runtimeConfig.ts"
 import { asWritten } from "./sources/configInput.ts"
@@ -39,8 +39,9 @@ export const readConfig = Effect.fn("loadConfig")(function* <Config extends Runt
 ) {
   const { problems, tree } = file === undefined ? { tree: emptyTree(), problems: [] } : yield* readFile(schema, file)
   const overrides = overrideFromEnvironment(schema, tree, environment)
+  const folder = file === undefined ? "." : dirname(file)
   // A file that cannot be read says nothing about its keys: only its own problems help.
-  const decoded = problems.length === 0 ? decodeConfig(schema, tree) : Result.fail([])
+  const decoded = problems.length === 0 ? yield* decodeWithSecrets(schema, tree, folder) : Result.fail([])
   if (Result.isFailure(decoded) || overrides.length > 0)
     return yield* invalid([
       ...(file === undefined && tree.value["cluster"] === undefined ? [noFile] : []),
@@ -49,14 +50,17 @@ export const readConfig = Effect.fn("loadConfig")(function* <Config extends Runt
       ...(Result.isFailure(decoded) ? decoded.failure : [])
     ])
   const { origins } = tree
-  const config = yield* readNamedFiles(decoded.success, {
-    schema,
-    origins,
-    written: tree.value,
-    folder: file === undefined ? "." : dirname(file)
-  })
+  const config = yield* readNamedFiles(decoded.success, { schema, origins, written: tree.value, folder })
   return { config, origins } satisfies LoadedConfig<Config>
 })
+
+/** Tries without the secrets first, because a union may have a member that takes only the file. */
+const decodeWithSecrets = <Config>(schema: Schema.Codec<Config, unknown>, tree: SourceTree, folder: string) => {
+  const decoded = decodeConfig(schema, tree)
+  return Result.isSuccess(decoded)
+    ? Effect.succeed(decoded)
+    : Effect.map(fillRequiredSecrets(schema, tree, folder), () => decodeConfig(schema, tree))
+}
 
 export const configFromCode = <Config>(
   schema: Schema.Codec<Config, unknown>,

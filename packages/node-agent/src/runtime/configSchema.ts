@@ -2,6 +2,7 @@
  * Builds the schema of an agent's configuration from the runtime's keys and those of its features. Files, variables and
  * code all decode through it.
  */
+import { nearestWord } from "@coterie/membership/internal/core/nearestWord"
 import { Record, Schema, SchemaAST, type Types } from "effect"
 
 import { crossFieldProblems } from "../config/checks/crossFieldProblems.ts"
@@ -16,8 +17,10 @@ import {
 } from "../config/runtimeConfig.ts"
 import { backendKeys } from "../config/sections/backendSchema.ts"
 import { maySet } from "../config/sources/decodeConfig.ts"
-import { hasRedacted } from "../config/sources/schemaKeys.ts"
+import { codecsAt, hasRedacted, keysAt } from "../config/sources/schemaKeys.ts"
+import { featureFailure } from "../core/featureFailure.ts"
 import { tableOf } from "../core/featureTable.ts"
+import type { Engines } from "../engines/Engines.ts"
 import type { Feature, TypesOf } from "../Feature.ts"
 
 type Defaulted<S extends Schema.Top> = ReturnType<typeof withDefault<S>>
@@ -58,13 +61,40 @@ export type ConfigOf<F> = ConfigSchema<F>["Type"]
 const writable = (keys: Schema.Struct.Fields): Schema.Struct.Fields =>
   Record.map(keys, (key) => (hasRedacted(SchemaAST.toEncoded(key.ast)) ? Schema.toCodecJson(key) : key))
 
-/** Throws if two features claim the same key, kind of engine or strategy. */
+/** A misspelt key would show only at a reload, as a change that needs a restart. */
+const assertReloadable = (owner: string, reloadable: ReadonlyArray<string>, own: Schema.Top): void => {
+  for (const key of reloadable) {
+    const path = key.split(".")
+    const depth = path.findIndex((_, index) => codecsAt(own, path.slice(0, index + 1)).length === 0)
+    if (depth < 0) continue
+    const known = keysAt(own, path.slice(0, depth))
+    const meant = nearestWord(path[depth] ?? "", known)
+    const remedy =
+      meant === undefined ? "list only keys that it declares" : `did you mean ${path.with(depth, meant).join(".")}?`
+    throw new Error(`${owner} lists "${key}" in reloadable, but has no such key; ${remedy}`)
+  }
+}
+
+const checkOf = (feature: Feature, config: RuntimeConfig, engines: Engines["Service"]) => {
+  try {
+    return feature.check?.(config, engines) ?? []
+  } catch (thrown) {
+    return [featureFailure(feature.name, "failed to check the configuration", thrown).message]
+  }
+}
+
+/** Throws if two features claim the same key, kind of engine or strategy, or if a key in `reloadable` is unknown. */
 export function configSchema<const List extends readonly [Feature, ...Array<Feature>]>(
   features: List
 ): ConfigSchema<List[number]>
 export function configSchema(features: ReadonlyArray<Feature>): Schema.Codec<RuntimeConfig, unknown>
 export function configSchema(features: ReadonlyArray<Feature>): Schema.Top {
   const engines = tableOf(features, "backend.kind", (feature) => feature.engines)
+  for (const { config = {}, name, reloadable } of features)
+    if (reloadable !== undefined)
+      assertReloadable(`the feature ${name}`, reloadable, Schema.Struct(Record.map(config, Schema.Struct)))
+  for (const [name, { keys, reloadable = [] }] of Object.entries(engines))
+    assertReloadable(`the engine ${name}`, reloadable, Schema.Struct(keys))
   const strategies = Object.keys(tableOf(features, "election.strategy", (feature) => feature.elections))
   const findsGroups = (options: SchemaAST.ParseOptions) =>
     features.some(({ findsGroups: finds = false }) =>
@@ -89,7 +119,7 @@ export function configSchema(features: ReadonlyArray<Feature>): Schema.Top {
   })
   const check = (config: RuntimeConfig) => [
     ...crossFieldProblems(config),
-    ...features.flatMap((feature) => feature.check?.(config, engines) ?? [])
+    ...features.flatMap((feature) => checkOf(feature, config, engines))
   ]
   const schema: Schema.Top = section({
     ...clusterKeys,

@@ -6,16 +6,19 @@
  * instead.
  */
 import { Election, LeaderLease, LeaderNote } from "@coterie/election"
-import { Context, Effect } from "effect"
+import { Context, Effect, Schema } from "effect"
 
 import { AgentFailed } from "../AgentFailed.ts"
+import { featureFailure } from "../core/featureFailure.ts"
 
-/** Fails with `AgentFailed` if it knows the defect, and dies with the defect otherwise. */
+/** Fails with `AgentFailed` if it knows the defect, and otherwise dies with an error that names the feature. */
 export const explainDefect = (feature: string, defect: unknown): Effect.Effect<never, AgentFailed> => {
-  if (defect instanceof AgentFailed) return Effect.fail(defect)
+  if (Schema.is(AgentFailed)(defect)) return Effect.fail(defect)
   if (Context.isServiceNotFoundError(defect)) return Effect.fail(missingService(feature, defect.key))
   const [, name] = /^(?:call|rider) (\S+) is already (?:answered )?on this node$/.exec(String(defect)) ?? []
-  return name === undefined ? Effect.die(defect) : Effect.fail(startedTwice(feature, name))
+  return name === undefined
+    ? Effect.die(featureFailure(feature, "failed to start", defect))
+    : Effect.fail(startedTwice(feature, name))
 }
 
 /**

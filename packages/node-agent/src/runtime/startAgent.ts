@@ -17,6 +17,7 @@ import { engineKindsOf, Engines } from "../engines/Engines.ts"
 import type { Feature, Runtime } from "../Feature.ts"
 import { Health } from "../Health.ts"
 import { PeerNetwork } from "../peers/PeerNetwork.ts"
+import { ProgramName } from "../version.ts"
 import { clusterLayer } from "./cluster/clusterLayer.ts"
 import { completeJoin } from "./cluster/completeJoin.ts"
 import type { Transports } from "./cluster/startCluster.ts"
@@ -77,7 +78,9 @@ const runtimeLayer = (features: ReadonlyArray<Feature>, config: RuntimeConfig, p
       Layer.sync(Routes, makeRoutes),
       Layer.effect(
         Status,
-        Effect.map(followMuted(features), (muted) => makeStatus(muted, noteMissingCommands(features)))
+        Effect.zipWith(followMuted(features), ProgramName, (muted, program) =>
+          makeStatus(muted, noteMissingCommands(features, program))
+        )
       )
     ]),
     Layer.provideMerge([Layer.succeed(CurrentConfig, config), Layer.succeed(Engines, engineKindsOf(features))])
@@ -94,12 +97,14 @@ const startFeatures = Effect.fnUntraced(function* (
   const membership = yield* Membership
   let provided = Context.makeUnsafe<unknown>(new Map())
   for (const feature of features) {
-    const layer = yield* Effect.promise(async () => feature.layer?.(config, parts))
-    if (layer === undefined) continue
-    // Fresh, because two agents in one program must not share a feature's state.
-    const services = yield* Layer.build(Layer.fresh(layer)).pipe(
+    if (feature.layer === undefined) continue
+    const services = yield* Effect.promise(async () => feature.layer?.(config, parts)).pipe(
+      // Fresh, because two agents in one program must not share a feature's state.
+      Effect.flatMap((layer) => Layer.build(Layer.fresh(layer ?? Layer.empty))),
       Effect.provideContext(provided),
       Effect.provideContext(elected),
+      // Without the compiler, a layer can fail with any error.
+      Effect.orDie,
       Effect.catchDefect((defect) => explainDefect(feature.name, defect))
     )
     if ((Context.getOrUndefined(services, Membership) ?? membership) !== membership)

@@ -3,7 +3,7 @@ import * as NodeServices from "@effect/platform-node/NodeServices"
 import { assert, describe, layer } from "@effect/vitest"
 import { Effect, FileSystem, Layer, Redacted, Schema, SchemaGetter } from "effect"
 
-import { defineFeature, FilePath, makeAgent, optional, Secret, withDefault } from "../../src/compose.ts"
+import { defineFeature, FilePath, makeAgent, optional, required, Secret, withDefault } from "../../src/compose.ts"
 import { secretFileNotices } from "../../src/config/checks/secretFileNotices.ts"
 import { describeConfig } from "../../src/config/describeConfig.ts"
 import { jsonSchemaText } from "../../src/config/jsonSchema.ts"
@@ -267,6 +267,30 @@ layer(NodeServices.layer)("a feature's secret", (it) => {
       const schema = schemaOf({ login: optional(Schema.RedactedFromValue(Schema.Struct({ pin: text })), "") })
       assert.deepStrictEqual(shown(schema, yield* load(schema, "{ login: { pin: 1 } }")), ["hook.login=***"])
       assert.match(yield* problemsOf(schema, "{ login: { pin: swordfish-too-long } }"), /12 characters$/)
+    })
+  )
+})
+
+layer(NodeServices.layer)("a required secret", (it) => {
+  const pin_file = optional(FilePath, "Its file.")
+  const schema = schemaOf({ pin: required(secrets.Secret, "The PIN."), pin_file })
+
+  it.effect("may come from its file alone, also as a list in a list of sections", () =>
+    Effect.gen(function* () {
+      assert.strictEqual(pinIn((yield* load(schema, "{ pin_file: secret }", { inFile: "1234" })).config), "1234")
+      const logins = Schema.Array(Schema.Struct({ pins: Schema.Array(Secret), pins_file: FilePath }))
+      const { config } = yield* load(schemaOf({ logins }), "{ logins: [{ pins_file: secret }] }", { inFile: "1\n2\n" })
+      assert.deepStrictEqual(config.hook.logins[0].pins.map(Redacted.value), ["1", "2"])
+      assert.notProperty(JSON.parse(jsonSchemaText(schema)).properties.hook, "required")
+    })
+  )
+
+  it.effect("names both keys if neither is set, and its file if that is wrong", () =>
+    Effect.gen(function* () {
+      assert.match(yield* problemsOf(schema, "{}"), /hook\.pin.*is required, unless pin_file is set/)
+      assert.match(yield* problemsOf(schema, "{ pin_file: gone }"), /hook\.pin_file.*gone/)
+      const tooLong = yield* problemsOf(schema, "{ pin_file: secret }", { inFile: "swordfish-swordfish" })
+      assert.match(tooLong, /does not hold a valid value for pin$/)
     })
   )
 })

@@ -85,6 +85,12 @@ const calls: Readonly<Record<string, readonly [ReadonlyArray<string>, number, Re
     /^$/,
     /^coterie: no process answers.*the option ops/
   ],
+  "entities names the option of ShardCluster": [
+    ["entities", ...nowhere],
+    3,
+    /^$/,
+    /give ShardCluster.layer the option ops/
+  ],
   "a code that check does not have is a usage error": [
     ["check", "127.0.0.1:1", "--ignore", "check.oneVotr", "--ignore", "check.oneVoter"],
     2,

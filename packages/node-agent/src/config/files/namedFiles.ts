@@ -8,8 +8,15 @@ import { type ConfigInvalid, invalid } from "../ConfigInvalid.ts"
 import type { RuntimeConfig } from "../runtimeConfig.ts"
 import { holdsSecret, isSecret, isSection } from "../secrets.ts"
 import { isSwimKey, noSwimKey } from "../sections/swimKey.ts"
-import { codecsAt, fileContentAt, secretLengthAt, secretOfFileAt, shapeAt } from "../sources/schemaKeys.ts"
-import { type Origin, originOf, type Path, pathKey } from "../sources/SourceTree.ts"
+import {
+  codecsAt,
+  fileContentAt,
+  isRequiredAt,
+  secretLengthAt,
+  secretOfFileAt,
+  shapeAt
+} from "../sources/schemaKeys.ts"
+import { type Origin, originOf, type Path, pathKey, type SourceTree, valueAt } from "../sources/SourceTree.ts"
 import { parseTokens } from "./apiTokens.ts"
 import { lineBreak } from "./decodeText.ts"
 import { readArmoured } from "./readArmoured.ts"
@@ -40,11 +47,10 @@ const secretFilesIn = (schema: Schema.Top, written: unknown, path: Path = []): R
 
 /** A key of a configuration from code that names the file of a secret, while that secret is not set. */
 export const findUnreadSecret = (schema: Schema.Top, config: object): Path | undefined =>
-  secretFilesIn(schema, config).find(
-    (path) =>
-      secretOfFileAt(schema, path)?.reduce<unknown>((inner, key) => Reflect.get(Object(inner), key), config) ===
-      undefined
-  )
+  secretFilesIn(schema, config).find((path) => {
+    const twin = secretOfFileAt(schema, path)
+    return twin === undefined || valueAt(config, twin) === undefined
+  })
 
 /** The configuration with absolute paths, and with the secrets that its files hold. Fails with `ConfigInvalid`. */
 export const readNamedFiles = Effect.fnUntraced(function* <Config extends RuntimeConfig>(
@@ -95,22 +101,47 @@ const readKey = Effect.fnUntraced(function* (
   const refuse = (detail: string) => refuseFile(file, detail, path, origins)
   if (content === "pem") yield* readArmoured(file).pipe(Effect.catch(refuse))
   const twin = pathKey(path) === pathKey(swimKeysFile) ? undefined : secretOfFileAt(schema, path, value)
-  const codecs = twin === undefined ? [] : codecsAt(schema, twin)
-  if (twin === undefined || codecs.length === 0) return [[key, file]]
+  if (twin === undefined || codecsAt(schema, twin).length === 0) return [[key, file]]
+  const { decoded } = yield* readTwin(file, { path, twin }, source)
+  source.unread.delete(pathKey(path))
+  return [
+    [key, file],
+    [String(twin.at(-1)), decoded]
+  ]
+})
+
+/** The secret `twin` from the file that the key at `path` names, as it would be written and as it decodes. */
+const readTwin = Effect.fnUntraced(function* (
+  file: string,
+  { path, twin }: { readonly path: Path; readonly twin: Path },
+  { origins, schema }: Pick<Source, "origins" | "schema">
+) {
+  const refuse = (detail: string) => refuseFile(file, detail, path, origins)
   const secret = yield* secretIn(file, path, origins)
   const lengthMin = secretLengthAt(schema, twin)
   if (Redacted.value(secret).length < lengthMin) return yield* refuse(`needs ${lengthMin} characters or more`)
-  const name = String(twin.at(-1))
-  const decoded = Option.flatMap(parseSecret(Redacted.value(secret), shapeAt(schema, twin)), (parsed) =>
-    Option.firstSomeOf(codecs.map((codec) => Schema.decodeOption(codec)(parsed)))
+  const written = parseSecret(Redacted.value(secret), shapeAt(schema, twin))
+  const decoded = Option.flatMap(written, (parsed) =>
+    Option.firstSomeOf(codecsAt(schema, twin).map((codec) => Schema.decodeOption(codec)(parsed)))
   )
-  if (Option.isNone(decoded)) return yield* refuse(`does not hold a valid value for ${name}`)
-  source.unread.delete(pathKey(path))
+  if (Option.isNone(decoded)) return yield* refuse(`does not hold a valid value for ${String(twin.at(-1))}`)
   // A union may take the text as a plain value, but all that such a file holds is secret.
-  return [
-    [key, file],
-    [name, holdsSecret(decoded.value) ? decoded.value : secret]
-  ]
+  return { written: Option.getOrUndefined(written), decoded: holdsSecret(decoded.value) ? decoded.value : secret }
+})
+
+/** Writes each required secret that has only its file into the tree, because the tree cannot be decoded without it. */
+export const fillRequiredSecrets = Effect.fnUntraced(function* (
+  schema: Schema.Top,
+  { origins, value }: SourceTree,
+  folder: string
+) {
+  for (const path of secretFilesIn(schema, value)) {
+    const twin = secretOfFileAt(schema, path)
+    if (twin === undefined || valueAt(value, twin) !== undefined || !isRequiredAt(schema, twin)) continue
+    const file = resolve(folder, String(valueAt(value, path)))
+    const { written } = yield* readTwin(file, { path, twin }, { origins, schema })
+    Reflect.set(Object(valueAt(value, path.slice(0, -1))), String(twin.at(-1)), written)
+  }
 })
 
 /** A file holds a list as one entry per line, and anything else but text as JSON. */

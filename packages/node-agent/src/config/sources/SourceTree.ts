@@ -45,3 +45,9 @@ export const formatProblem = ({ message, origin, path }: ConfigProblem): string 
     ...(path.length === 0 ? [] : [`${path.map(String).join(".")}: `]),
     message
   ].join("")
+
+export const valueAt = (value: unknown, path: Path): unknown =>
+  path.reduce<unknown>(
+    (inner, segment) => (typeof inner === "object" && inner !== null ? Reflect.get(inner, segment) : undefined),
+    value
+  )

@@ -4,8 +4,8 @@ import { Result, Schema, type SchemaAST, SchemaIssue } from "effect"
 
 import { unknownKey } from "../configValues.ts"
 import { remedyFor } from "../unknownSettings.ts"
-import { mayBeSecretAt } from "./schemaKeys.ts"
-import { type ConfigProblem, originOf, type Path, pathKey, type SourceTree } from "./SourceTree.ts"
+import { mayBeSecretAt, secretOfFileAt } from "./schemaKeys.ts"
+import { type ConfigProblem, originOf, type Path, pathKey, type SourceTree, valueAt } from "./SourceTree.ts"
 
 const formatIssue = SchemaIssue.makeFormatterStandardSchemaV1()
 
@@ -18,13 +18,7 @@ const optionsFor = (tree: SourceTree): Options => ({ errors: "all", onExcessProp
  * any key may be set.
  */
 export const maySet = ({ tree }: Options, key: string): boolean =>
-  tree === undefined || (writtenAt(tree, key.split(".")) ?? undefined) !== undefined
-
-const writtenAt = (tree: SourceTree, path: Path): unknown =>
-  path.reduce<unknown>(
-    (inner, segment) => (typeof inner === "object" && inner !== null ? Reflect.get(inner, segment) : undefined),
-    tree.value
-  )
+  tree === undefined || (valueAt(tree.value, key.split(".")) ?? undefined) !== undefined
 
 /** The configuration, or everything that is wrong with it in the order of the schema, one problem per key. */
 export const decodeConfig = <Config>(
@@ -33,7 +27,9 @@ export const decodeConfig = <Config>(
 ): Result.Result<Config, ReadonlyArray<ConfigProblem>> =>
   Result.mapError(Schema.decodeResult(schema)(tree.value, optionsFor(tree)), ({ issue }) => {
     const seen = new Set<string>()
-    return formatIssue(issue).issues.flatMap(({ message, path: at = [] }) => {
+    return formatIssue(issue).issues.flatMap(({ message: given, path: at = [] }) => {
+      // The message of `required` is lost where the schema transforms its value.
+      const message = given === "Missing key" ? "is required" : given
       const path = at.map((segment) => (typeof segment === "object" ? segment.key : segment))
       if (seen.has(pathKey(path))) return []
       seen.add(pathKey(path))
@@ -42,7 +38,7 @@ export const decodeConfig = <Config>(
           {
             origin: originOf(tree.origins, path),
             path,
-            message: `${message}${got(schema, tree, path, message)}${valueRemedy(tree, path, message)}`
+            message: `${message}${got(schema, tree, path, message)}${valueRemedy(tree, path, message)}${orFile(schema, path, message)}`
           }
         ]
       const remedy = remedyFor(path)
@@ -64,10 +60,16 @@ export const decodeConfig = <Config>(
 
 /** The remedy for a value that is not among the expected ones. */
 const valueRemedy = (tree: SourceTree, path: Path, message: string): string => {
-  const value = writtenAt(tree, path)
+  const value = valueAt(tree.value, path)
   if (typeof value !== "string" || !message.startsWith("expected")) return ""
   const remedy = remedyFor(path, value)
   return remedy === undefined ? "" : `; ${value} ${remedy}`
+}
+
+const orFile = (schema: Schema.Top, path: Path, message: string): string => {
+  const key = `${String(path.at(-1))}_file`
+  const hasFile = message === "is required" && secretOfFileAt(schema, [...path.slice(0, -1), key]) !== undefined
+  return hasFile ? `, unless ${key} is set in the configuration file or the environment` : ""
 }
 
 const secretName = /password|secret|token|keys?$/i
@@ -75,7 +77,7 @@ const secretName = /password|secret|token|keys?$/i
 /** The value as written, if it helps and is not a secret. */
 const got = (schema: Schema.Top, tree: SourceTree, path: Path, message: string): string => {
   if (!message.startsWith("expected") || path.some((segment) => secretName.test(String(segment)))) return ""
-  const value = writtenAt(tree, path)
+  const value = valueAt(tree.value, path)
   if (value === undefined || value === null) return ""
   if (typeof value === "object") return `, got ${Array.isArray(value) ? "a list" : "keys"}`
   if (mayBeSecretAt(schema, path)) return ""

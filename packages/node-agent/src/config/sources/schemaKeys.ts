@@ -67,6 +67,10 @@ export const codecsAt = (schema: Schema.Top, path: Path): ReadonlyArray<Schema.C
     )
     .map((ast) => Schema.make<Schema.Codec<unknown>>(ast))
 
+/** Whether the key at the path must be written, in at least one case or member of a union above it. */
+export const isRequiredAt = (schema: Schema.Top, path: Path): boolean =>
+  codecsAt(Schema.toEncoded(schema), path).some(({ ast }) => !SchemaAST.isOptional(ast))
+
 /** The keys allowed below the path; empty where any or none is. */
 export const keysAt = (schema: Schema.Top, path: Path): ReadonlyArray<string> => {
   const ast = schemaAt(schema, path)

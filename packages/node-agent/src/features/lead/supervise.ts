@@ -5,6 +5,7 @@ import { Deferred, Duration, Effect } from "effect"
 import { CliFailure, exitCode } from "../../cli/exit.ts"
 import { environment } from "../../cli/process/environment.ts"
 import type { StopReason } from "../../cli/StopSignal.ts"
+import { ProgramName } from "../../version.ts"
 import { descendantsOf, markVariable, newMark } from "./descendants.ts"
 import type { SignalRoute } from "./signals.ts"
 import { spawnWatchdog } from "./spawnWatchdog.ts"
@@ -73,6 +74,7 @@ export const supervise = Effect.fnUntraced(function* (
  * died, or takes longer than `timeoutMillis`.
  */
 const startWatchdog = Effect.fnUntraced(function* (mark: string, signals: SignalRoute, timeoutMillis: () => number) {
+  const program = yield* ProgramName
   const result = yield* Deferred.make<Ended, CliFailure>()
   const fail = (detail: string) =>
     Deferred.doneUnsafe(result, Effect.fail(new CliFailure({ code: exitCode.internal, detail })))
@@ -87,8 +89,8 @@ const startWatchdog = Effect.fnUntraced(function* (mark: string, signals: Signal
     child.on("message", (report: Report) => {
       if (report.kind === "started") command = report.pid
       else if (report.kind === "ended") Deferred.doneUnsafe(result, Effect.succeed(report))
-      else if (report.kind === "survived") abandon(report.detail)
-      else process.stderr.write(`coterie: this process may not send ${report.signal} to the command\n`)
+      else if (report.kind === "survived") abandon(`${program}: ${report.detail}`)
+      else process.stderr.write(`${program}: this process may not send ${report.signal} to the command\n`)
     })
     child.on("error", ({ message }) => fail(`cannot start the watchdog: ${message}`))
     // After the last message, so a watchdog that has done its job is not mistaken for a dead one.
@@ -97,7 +99,9 @@ const startWatchdog = Effect.fnUntraced(function* (mark: string, signals: Signal
       void descendantsOf(command, mark)
         .kill()
         .then((detail) =>
-          detail === undefined ? fail("the watchdog has died, so the command was killed") : abandon(detail)
+          detail === undefined
+            ? fail("the watchdog has died, so the command was killed")
+            : abandon(`${program}: ${detail}`)
         )
     })
     signals.recipient = (signal, toGroup) => {
@@ -123,7 +127,7 @@ const startWatchdog = Effect.fnUntraced(function* (mark: string, signals: Signal
  * Ends this process without releasing the lease, because a successor would start a second copy at once. Until the lease
  * expires, systemd or a container's runtime can end what is left.
  */
-const abandon = (detail: string): never => {
-  process.stderr.write(`coterie: ${detail}\n`)
+const abandon = (message: string): never => {
+  process.stderr.write(`${message}\n`)
   return process.exit(exitCode.internal)
 }

@@ -47,7 +47,7 @@ export const leaseNote = (config: LeaseConfig, name?: string) =>
       }
     })
   ).pipe(
-    Layer.provide(StoreNote.layer({ name: leaseName(config), note: name && inLetters(name) })),
+    Layer.provide(StoreNote.layer({ name: leaseName(config), note: name === undefined ? undefined : inLetters(name) })),
     Layer.provide(noteStore(config))
   )
 

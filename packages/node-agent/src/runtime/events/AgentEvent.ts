@@ -2,6 +2,8 @@
 import { MemberState } from "@coterie/membership"
 import { Effect, Schema } from "effect"
 
+import { featureFailure } from "../../core/featureFailure.ts"
+
 /** The fields of every event. */
 export const eventHead = {
   /** Rises by one from event to event; a node that was restarted goes on with higher numbers. */
@@ -63,9 +65,17 @@ export interface EventKind<Event extends AnyEvent = AnyEvent> {
 
 /** Loads the kinds of event of all features. */
 export const eventKindsOf = (
-  features: ReadonlyArray<{ readonly events?: () => Promise<ReadonlyArray<EventKind>> }>
+  features: ReadonlyArray<{ readonly name: string; readonly events?: () => Promise<ReadonlyArray<EventKind>> }>
 ): Effect.Effect<ReadonlyArray<EventKind>> =>
-  Effect.promise(async () => (await Promise.all(features.flatMap(({ events }) => events?.() ?? []))).flat())
+  Effect.forEach(features, ({ events, name }) =>
+    Effect.tryPromise({
+      try: async () => (await events?.()) ?? [],
+      catch: (thrown) => featureFailure(name, "failed to load its events", thrown)
+    })
+  ).pipe(
+    Effect.map((kinds) => kinds.flat()),
+    Effect.orDie
+  )
 
 /** The schema of the runtime's events and of these kinds. */
 export const eventSchema = (kinds: ReadonlyArray<EventKind>): Schema.Codec<AnyEvent, unknown> =>

@@ -11,6 +11,8 @@ import { Cause, Effect, Layer, Logger, type LogLevel, Metric, References } from 
 import { type DestinationStream, type Level, type Logger as Pino, pino, stdTimeFunctions } from "pino"
 
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
+import { withProgramName } from "../../core/programName.ts"
+import { ProgramName } from "../../version.ts"
 import { onReload } from "../reload/Reloader.ts"
 import { type LineKind, type LogQueueOptions, makeLogQueue } from "./logQueue.ts"
 
@@ -60,7 +62,11 @@ export const jsonLogs = (config: RuntimeConfig, output?: DestinationStream): Lay
       onDrop,
       onRecovery: (lines) => log.warn({ ...identity(config), event: "log.dropped", lines }, "log lines were lost")
     })
-    const log = makePino(config, output ?? { write: (line) => queue.add(line, isAudit(line) ? "audit" : "other") })
+    const program = JSON.stringify(yield* ProgramName).slice(1, -1)
+    // An audit line quotes what an operator has sent.
+    const add = (line: string) =>
+      isAudit(line) ? queue.add(line, "audit") : queue.add(withProgramName(line, program), "other")
+    const log = makePino(config, output ?? { write: add })
     yield* Effect.addFinalizer(() => Effect.promise(() => queue.flush(flushMillis)))
     yield* onReload(({ telemetry }) => Effect.succeed(Effect.sync(() => void (log.level = telemetry.log.level))))
     return makeLogger(config, log, onDrop)

@@ -2,6 +2,7 @@
 import type { Finding } from "@coterie/election"
 
 import { missingCommands } from "../../core/missingCommands.ts"
+import { withProgramName } from "../../core/programName.ts"
 import { sentenceOf } from "../../core/sentencesOf.ts"
 import type { Feature } from "../../Feature.ts"
 
@@ -23,13 +24,22 @@ export const describeMissing = (features: ReadonlyArray<Feature>): ((text: strin
 
 /**
  * Makes a function that completes a finding's remedy. If it names a command that these features lack, it then names the
- * feature too.
+ * feature too. It calls the program by its own name.
  */
-export const noteMissingCommands = (features: ReadonlyArray<Feature>): ((finding: Finding) => Finding) => {
+export const noteMissingCommands = (
+  features: ReadonlyArray<Feature>,
+  program = "coterie"
+): ((finding: Finding) => Finding) => {
   const missingIn = describeMissing(features)
   return (finding) => {
     const missing = missingIn(sentenceOf(finding))
-    if (missing === "") return finding
-    return { ...finding, remedy: finding.remedy === undefined ? missing : `${finding.remedy} (${missing})` }
+    const { command, remedy: given, summary } = finding
+    const remedy = missing === "" ? given : given === undefined ? missing : `${given} (${missing})`
+    return {
+      ...finding,
+      summary: withProgramName(summary, program),
+      ...(remedy !== undefined && { remedy: withProgramName(remedy, program) }),
+      ...(command !== undefined && { command: withProgramName(command, program) })
+    }
   }
 }

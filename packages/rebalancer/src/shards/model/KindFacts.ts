@@ -6,7 +6,7 @@ export const ShardCount = Context.Reference<number | undefined>("@coterie/rebala
   defaultValue: () => undefined
 })
 
-/** The `name` of `ShardCluster.layer`. Other clusters have none. */
+/** The name of the cluster, from its `PeerCalls`. A kind's `layerLocal` has none. */
 export const ClusterName = Context.Reference<string | undefined>("@coterie/rebalancer/shards/ClusterName", {
   defaultValue: () => undefined
 })

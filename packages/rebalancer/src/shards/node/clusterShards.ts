@@ -1,6 +1,6 @@
 /** The shards of a cluster. */
 import { Election } from "@coterie/election"
-import { Membership } from "@coterie/membership"
+import { Membership, PeerCalls } from "@coterie/membership"
 import { keepRunning } from "@coterie/membership/internal/keepRunning"
 import { checkOptions } from "@coterie/membership/internal/options"
 import { Deferred, Duration, Effect, Option, Scope, Struct } from "effect"
@@ -12,6 +12,7 @@ import { routeCalls } from "../calls/routeCalls.ts"
 import { shardOfKey } from "../core/shardOfKey.ts"
 import { drainShards, leaveShards } from "../host/leaveShards.ts"
 import type { StopGroup } from "../host/runningHandlers.ts"
+import { ClusterName } from "../model/KindFacts.ts"
 import type { ExplainedShard } from "../model/shardReports.ts"
 import { ShardsOptions } from "../model/ShardsOptions.ts"
 import type { ShardAccount, ShardOwner, ShardsService } from "../model/ShardsService.ts"
@@ -38,7 +39,11 @@ export const makeClusterShards = Effect.fnUntraced(function* <State, R, R2>(inpu
   // Outlives the handover at the end, which needs leases to be renewed and calls to go on.
   const inScope = Scope.provide(yield* Scope.fork(yield* Effect.scope))
   const ownCaller = yield* Deferred.make<Caller>()
-  const joined = yield* inScope(Effect.provideService(joinShards(options, input), OwnCaller, Deferred.await(ownCaller)))
+  const joined = yield* joinShards(options, input).pipe(
+    Effect.provideService(OwnCaller, Deferred.await(ownCaller)),
+    Effect.provideService(ClusterName, (yield* PeerCalls).cluster),
+    inScope
+  )
   const { host, node, ownerOfShard, work } = joined
   const leaving = yield* Deferred.make<void>()
   const isLastToStop = () => Deferred.isDoneUnsafe(leaving) && !host.state.hasOthers

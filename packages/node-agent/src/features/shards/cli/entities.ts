@@ -9,7 +9,9 @@ import { CliFailure, exitCode } from "../../../cli/exit.ts"
 import { note, type Paint, printReport } from "../../../cli/print/output.ts"
 import { fieldLines, printable, tableLines } from "../../../cli/print/table.ts"
 import { shortDuration } from "../../../core/shortDuration.ts"
-import { orOps } from "./shards.ts"
+import { orOpsOf } from "./shards.ts"
+
+const orOps = orOpsOf("ShardCluster.layer")
 
 /** The wait for a coordinator, and then for an owner. */
 const needs = Duration.seconds(10)

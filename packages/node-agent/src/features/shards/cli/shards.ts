@@ -11,15 +11,16 @@ import { printable, tableLines } from "../../../cli/print/table.ts"
 import { shortDuration } from "../../../core/shortDuration.ts"
 import { copyCells, copyHeadings, describeCopies, describeWaits, otherCopies, summarizeCopies } from "./copies.ts"
 
-/** A program with `runShards` answers too, so the user may have no agent. */
-export const orOps = ifNothingAnswers(
-  (endpoint) =>
-    `no process answers at ${endpoint}; give runShards the option ops, such as ops: 7480, or set another address with --endpoint or COTERIE_ENDPOINT`
-)
+/** A program with shards answers too, so the user may have no agent. */
+export const orOpsOf = (entrance: string) =>
+  ifNothingAnswers(
+    (endpoint) =>
+      `no process answers at ${endpoint}; give ${entrance} the option ops, such as ops: 7480, or set another address with --endpoint or COTERIE_ENDPOINT`
+  )
 
 const askShards = <A, E extends { readonly _tag: string; readonly message: string }>(
   question: (agent: Agent<typeof ShardsGroup>) => Effect.Effect<A, E>
-) => orOps(ask(ShardsGroup, question))
+) => orOpsOf("runShards or ShardCluster.layer")(ask(ShardsGroup, question))
 
 /** `coterie shards`: the processes of every name; with a name each of its shards, or the hottest. */
 export const showShards = Effect.fnUntraced(function* (name: Option.Option<string>, isHot: boolean) {

@@ -3,10 +3,10 @@ import { hash } from "node:crypto"
 
 import { LeaderDocument, LeaderLease } from "@coterie/election"
 import { scheduledJob } from "@coterie/election/ScheduledJobs"
-import { makeMemoryNetwork } from "@coterie/membership/testing"
+import { makeSwimMemoryNetwork } from "@coterie/membership/testing"
 import { withVirtualTime } from "@coterie/tools-engines"
 import { assert, describe, it } from "@effect/vitest"
-import { Clock, Context, Effect, Exit, Layer, Logger, Metric, Schema, Scope } from "effect"
+import { Clock, Context, Duration, Effect, Exit, Layer, Logger, Metric, Schema, Scope } from "effect"
 
 import { AgentElection, ApiServer, defineFeature, drain as stop, makeAgent } from "../../../src/compose.ts"
 import { drain } from "../../../src/features/drain/feature.ts"
@@ -18,11 +18,13 @@ import { temporaryFolder } from "../../temporaryFolder.ts"
 
 const ids = ["a", "b", "c"]
 
+const addressOf = (id) => `127.0.0.1:${1 + ids.indexOf(id)}`
+
 const test = (name, body) =>
   it.effect(name, () => Effect.gen(body).pipe(Effect.scoped, Effect.provide(Logger.layer([])), withVirtualTime))
 
 const makeFleet = Effect.fnUntraced(function* (strategy, layerOf) {
-  const network = yield* makeMemoryNetwork
+  const network = yield* makeSwimMemoryNetwork
   const stateFolder = yield* temporaryFolder
   const all = yield* Effect.acquireRelease(Scope.make("parallel"), (scope) => Scope.close(scope, Exit.void))
   const mine = defineFeature({ name: "mine", layer: ({ node }) => layerOf(node.id) })
@@ -31,16 +33,18 @@ const makeFleet = Effect.fnUntraced(function* (strategy, layerOf) {
   const start = Effect.fnUntraced(function* (id) {
     const config = yield* agent.configFrom({
       cluster: "test",
-      node: { id, stateFolder, advertise: `http://${id}` },
+      node: { id, stateFolder },
       api: { ops: "127.0.0.1:0" },
+      peer: { listen: addressOf(id) },
       membership: {
+        mode: "swim",
         keys: [hash("sha256", "key", "base64")],
-        peers: ids.map((peer) => ({ id: peer, address: `http://${peer}` }))
+        peers: ids.map((peer) => ({ id: peer, address: addressOf(peer) }))
       },
       election: { strategy, ...(strategy === "store" && { store: `sqlite:${stateFolder}/leases.db` }) }
     })
     const scope = yield* Scope.fork(all)
-    const layer = agent.layer(config, { heartbeatTransport: network.layer(`http://${id}`) })
+    const layer = agent.layer(config, { swimTransport: network.layer(addressOf(id)) })
     const own = Layer.provide(layer, Layer.succeed(Metric.MetricRegistry, new Map()))
     nodes[id] = { services: yield* Layer.buildWithScope(own, scope), close: Scope.close(scope, Exit.void) }
   })
@@ -48,6 +52,7 @@ const makeFleet = Effect.fnUntraced(function* (strategy, layerOf) {
   yield* Effect.forEach(ids, start)
   return {
     nodes,
+    isolate: (id) => network.part([addressOf(id)], ids.filter((other) => other !== id).map(addressOf)),
     start,
     get,
     leader: Effect.map(get("a", AgentElection).election.leadership, ({ leader }) => leader),
@@ -131,8 +136,9 @@ test("a stop waits for a running job", function* () {
   const { layerOf, runs, until } = makeReport("12 seconds")
   const fleet = yield* makeFleet("voters", layerOf)
   yield* until(() => runs.length > 0)
-  yield* Effect.provide(stop, fleet.nodes[runs[0].node].services)
+  const [took] = yield* Effect.timed(Effect.provide(stop, fleet.nodes[runs[0].node].services))
   assert.isTrue(runs[0].isDone)
+  assert.isBelow(Duration.toSeconds(took), 13)
 })
 
 test("a run outlasts the loss of the agents' leader", function* () {
@@ -141,8 +147,12 @@ test("a run outlasts the loss of the agents' leader", function* () {
   yield* eventually(fleet.leader, (leader) => leader === "a")
   const before = runs.length
   yield* until(() => runs.length > before)
-  yield* Effect.delay(fleet.nodes.a.close, "4 seconds")
-  yield* Effect.sleep("15 seconds")
+  // Just before the first renewal.
+  yield* Effect.delay(
+    Effect.sync(() => fleet.isolate("a")),
+    "4900 millis"
+  )
+  yield* Effect.sleep("14 seconds")
   assert.isTrue(runs[before].isDone)
 })
 
