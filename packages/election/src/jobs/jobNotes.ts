@@ -50,24 +50,28 @@ export type Opened<A> = A & {
   readonly replace: (next: A, by: Holder) => Effect.Effect<boolean, LeaseStoreError>
 }
 
-const reader =
-  <A extends object>(note: string, json: Schema.Codec<A, string>, empty: A) =>
-  (name: string): Effect.Effect<Opened<A>, LeaseStoreError, LeaseStore> =>
-    Effect.gen(function* () {
-      const { notes } = yield* LeaseStore
-      const found = yield* notes.read(name, note)
-      const unreadable = Effect.logWarning("the record of scheduled jobs cannot be read, and will be replaced", {
-        name,
-        note
-      }).pipe(logSeldom(`note unreadable: ${name} ${note}`), Effect.as(empty))
-      const value =
-        found === undefined ? empty : yield* Schema.decodeEffect(json)(found.text).pipe(Effect.catch(() => unreadable))
-      const replace = (next: A, by: Holder) =>
-        Effect.flatMap(Effect.orDie(Schema.encodeEffect(json)({ ...next, version: 1 })), (text) =>
-          notes.write(name, note, { by, from: found?.version ?? 0, text })
-        )
-      return { ...value, isUnreadable: found !== undefined && value === empty, replace }
-    })
+const reader = <A extends object>(note: string, json: Schema.Codec<A, string>, empty: A) => {
+  const decode = Schema.decodeEffect(json)
+  const encode = Schema.encodeEffect(json)
+  const unreadable = (name: string) =>
+    Effect.logWarning("the record of scheduled jobs cannot be read, and will be replaced", { name, note }).pipe(
+      logSeldom(`note unreadable: ${name} ${note}`),
+      Effect.as(empty)
+    )
+  return Effect.fnUntraced(function* (name: string): Effect.fn.Return<Opened<A>, LeaseStoreError, LeaseStore> {
+    const { notes } = yield* LeaseStore
+    const found = yield* notes.read(name, note)
+    const value = found === undefined ? empty : yield* decode(found.text).pipe(Effect.catch(() => unreadable(name)))
+    const replace = (next: A, by: Holder) =>
+      Effect.flatMap(Effect.orDie(encode({ ...next, version: 1 })), (text) =>
+        notes.write(name, note, { by, from: found?.version ?? 0, text })
+      )
+    return { ...value, isUnreadable: found !== undefined && value === empty, replace }
+  })
+}
+
+/** The last tick of each job, as it was read. */
+export type OpenedTicks = Opened<{ readonly ticks: ReadonlyArray<Tick> }>
 
 /** Reads the last tick of each job beside the lease of this name. */
 export const readTicks = reader<{ readonly ticks: ReadonlyArray<Tick> }>("jobs", Schema.fromJsonString(TicksNote), {

@@ -101,9 +101,11 @@ const JobOptions = Schema.Struct({
 /** Identifies a scheduled job. Every replica must pass the same `name` and `period`. */
 export type RunOnceOptions = OptionsInput<typeof JobOptions>
 
+const Named = Schema.Struct({ name: Name })
+
 /** The name of a job's lease. A wrong name is a defect (`OptionInvalid`). */
 export const leaseNameOf = Effect.fnUntraced(function* (of: string, application: string, job: string) {
-  yield* checkOptions(of, Schema.Struct({ name: Name }), { name: job })
+  yield* checkOptions(of, Named, { name: job })
   const name = `${application}.${job}`
   if (name.length <= leaseNameLengthMax) return name
   const detail = `name is too long: ${name} has ${name.length} characters, and may have ${leaseNameLengthMax}`

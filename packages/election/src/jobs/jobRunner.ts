@@ -1,5 +1,5 @@
 /** The jobs of one process: gives each tick an election of its own, and ends them in order when the process stops. */
-import { Cause, Deferred, Duration, Effect, Exit, Fiber, Layer, Predicate, References } from "effect"
+import { Cause, Deferred, Duration, Effect, Exit, Fiber, Predicate } from "effect"
 
 import { DeathProofs } from "../deaths/DeathProofs.ts"
 import type { Witness } from "../deaths/Witness.ts"
@@ -7,13 +7,13 @@ import type { Leading } from "../lead/promiseWork.ts"
 import { LeaderLease } from "../leadership/LeaderLease.ts"
 import { untilKnown } from "../leadership/untilKnown.ts"
 import { LeaseStore } from "../stores/LeaseStore.ts"
-import { bareLeaseElection } from "../strategies/lease/LeaseElection.ts"
 import { type Ending, signed } from "./core/runs.ts"
 import type { Due, Tick } from "./core/ticks.ts"
+import { readTicks } from "./jobNotes.ts"
 import { findRecorded, type NotRun, recordOutcome } from "./recordTick.ts"
-import { makeTick } from "./runTick.ts"
-import { runTick } from "./runTick.ts"
+import { makeTick, runTick } from "./runTick.ts"
 import { makeSharedPolls, type NextPoll, readingAt } from "./sharedPolls.ts"
+import { tickElection, type TickElectionOptions, tickElectionOptions } from "./tickElection.ts"
 import { fieldsOf } from "./tickFields.ts"
 import { makeTickLease, type TickLease } from "./tickLease.ts"
 
@@ -52,6 +52,7 @@ interface Call {
 interface Runner extends RunnerSettings {
   /** Oldest first. */
   readonly calls: Set<Call>
+  readonly electionOptions: TickElectionOptions
   readonly nextPoll: NextPoll
   readonly stopping: Deferred.Deferred<void>
   /** Completes when a stop waits no longer. */
@@ -60,6 +61,8 @@ interface Runner extends RunnerSettings {
 
 /** After a stop, a tick has this long to be recorded. That is enough if the job's lease is free. */
 const lastChance = Duration.seconds(1)
+
+const pollMillisOf = (lease: Duration.Duration): number => Math.min(500, Duration.toMillis(lease) / 20)
 
 const leftToOthers = {
   _tag: "Skipped",
@@ -76,7 +79,16 @@ export const makeJobRunner = Effect.fnUntraced(function* (settings: RunnerSettin
   const store = yield* LeaseStore
   const stopping = yield* Deferred.make<void>()
   const stopped = yield* Deferred.make<void>()
-  const runner: Runner = { nextPoll: makeSharedPolls(), ...settings, stopping, stopped, calls: new Set() }
+  // A little sooner, so that an election's read is waiting when the shared poll comes.
+  const electionOptions = yield* tickElectionOptions(settings.self, settings.lease, 0.8 * pollMillisOf(settings.lease))
+  const runner: Runner = {
+    nextPoll: makeSharedPolls(),
+    ...settings,
+    electionOptions,
+    stopping,
+    stopped,
+    calls: new Set()
+  }
   const { calls, handOver } = runner
 
   /** `name` is that of the job's lease, and a `period` of zero asks for a manual run. Fails as the job does. */
@@ -150,28 +162,24 @@ const takePart = Effect.fnUntraced(function* (runner: Runner, call: Call) {
   const store = yield* LeaseStore
   // Now, so that it shares the round trip of the next read.
   const firstRead = yield* Effect.forkChild(store.read(tick.job), { startImmediately: true })
+  let knownTicks = yield* Effect.orElseSucceed(readTicks(tick.job), () => undefined)
   // A process whose clock is late needs no election.
-  const recorded = yield* findRecorded(tick)
+  const recorded = knownTicks && (yield* findRecorded(tick, knownTicks))
   if (recorded !== undefined) return recorded
 
   const ofJob = () => [...runner.calls].filter((other) => other.tick.job === tick.job)
-  const pollMillis = Math.min(500, Duration.toMillis(lease.length) / 20)
-  const polled = readingAt(Fiber.join(firstRead), runner.nextPoll(pollMillis), lease.wrap(store))
-  const election = bareLeaseElection({
-    self: runner.self,
-    name: tick.job,
-    ttl: lease.length,
-    // A little sooner, so that its read is waiting when the shared poll comes.
-    poll: 0.8 * pollMillis
-  }).pipe(
-    Layer.provide(Layer.succeed(LeaseStore, polled)),
-    Layer.provide(Layer.succeed(DeathProofs, runner.witness ?? (yield* DeathProofs))),
-    // Each run is logged, which says more than "this node leads".
-    Layer.provide(Layer.succeed(References.MinimumLogLevel, "Warn"))
+  // After a wait, the store may have been restored, and the same version may stand for other ticks.
+  const poll = Effect.suspend(() => ((knownTicks = undefined), runner.nextPoll(pollMillisOf(lease.length))))
+  const election = yield* tickElection(
+    { ...runner.electionOptions, name: tick.job },
+    readingAt(Fiber.join(firstRead), poll, lease.wrap(store)),
+    runner.witness ?? (yield* DeathProofs)
   )
   const result = yield* runTick({
     tick,
     lease,
+    election,
+    knownTicks: () => knownTicks,
     run: runJob(runner, call),
     nextPoll: runner.nextPoll,
     giveUp: Deferred.await(runner.stopping).pipe(
@@ -180,20 +188,22 @@ const takePart = Effect.fnUntraced(function* (runner: Runner, call: Call) {
     ),
     isRunningHere: () => ofJob().some(({ run }) => run === "running"),
     isQueued: () => ofJob()[0] !== call
-  }).pipe(Effect.ensuring(lease.release), Effect.provide(election, { local: true }))
+  }).pipe(Effect.ensuring(lease.release))
   if (result._tag === "Lost") return call.run === undefined ? lostBeforeStart : undefined
   return result._tag === "Ran" ? undefined : result
-})
+}, Effect.scoped)
 
 /** If the lease is lost, this aborts the job's signal, and still waits for the job until the process has stopped. */
 const runJob = Effect.fnUntraced(function* ({ handOver, stopped }: Runner, call: Call) {
   const { check, term } = yield* LeaderLease
   const runSync = Effect.runSyncWith(yield* Effect.context())
-  const { controller, job, tick } = call
+  const { controller, job, tick, timeout } = call
   const leading: Leading = { signal: controller.signal, token: term, check: () => runSync(check) }
   const run = Effect.gen(function* () {
     call.run = "running"
-    const [took, ended] = yield* Effect.timed(Effect.exit(Effect.raceFirst(job(leading), timeOut(call, handOver))))
+    const limited =
+      timeout === undefined ? job(leading) : Effect.raceFirst(job(leading), timeOut(call, timeout, handOver))
+    const [took, ended] = yield* Effect.timed(Effect.exit(limited))
     const exit = call.timedOut === undefined ? ended : Exit.die(call.timedOut)
     call.run = exit
     const fields = { ...fieldsOf(tick), token: term, durationMillis: Math.round(Duration.toMillis(took)) }
@@ -204,6 +214,7 @@ const runJob = Effect.fnUntraced(function* ({ handOver, stopped }: Runner, call:
   })
   return yield* Effect.acquireUseRelease(Effect.forkDetach(run, { startImmediately: true }), Fiber.join, (running) =>
     Effect.suspend(() => {
+      if (running.pollUnsafe() !== undefined) return Effect.void
       if (call.run === "running") controller.abort()
       return Effect.andThen(Effect.raceFirst(Fiber.await(running), Deferred.await(stopped)), Fiber.interrupt(running))
     })
@@ -211,9 +222,8 @@ const runJob = Effect.fnUntraced(function* ({ handOver, stopped }: Runner, call:
 })
 
 /** Aborts the job's signal after its timeout, and returns once the job has ignored that for `handOver`. */
-const timeOut = Effect.fnUntraced(function* (call: Call, handOver: Duration.Duration) {
-  const { controller, lease, tick, timeout } = call
-  if (timeout === undefined) return yield* Effect.never
+const timeOut = Effect.fnUntraced(function* (call: Call, timeout: Duration.Duration, handOver: Duration.Duration) {
+  const { controller, lease, tick } = call
   yield* Effect.sleep(timeout)
   const message = `the job did not end within its timeout of ${Duration.format(timeout)}`
   controller.abort((call.timedOut = new DOMException(message, "TimeoutError")))

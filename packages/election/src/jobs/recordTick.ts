@@ -5,7 +5,7 @@ import { Clock, Duration, Effect, Schedule } from "effect"
 import type { LeaseStore, LeaseStoreError } from "../stores/LeaseStore.ts"
 import { type Ending, hasRun, type Run, type Runs, shortError, withRun } from "./core/runs.ts"
 import { asRecorded, isManual, isOvertaken, judgeTick, manualEntryOf, type Tick } from "./core/ticks.ts"
-import { type Opened, readRuns, readTicks } from "./jobNotes.ts"
+import { type Opened, type OpenedTicks, readRuns, readTicks } from "./jobNotes.ts"
 import { fieldsOf } from "./tickFields.ts"
 import type { TickLease } from "./tickLease.ts"
 
@@ -16,8 +16,8 @@ export type NotRun =
 
 const skipped = (reason: string): NotRun => ({ _tag: "Skipped", reason })
 
-const judge = Effect.fnUntraced(function* (tick: Tick) {
-  const { replace, ticks } = yield* readTicks(tick.job)
+const judge = Effect.fnUntraced(function* (tick: Tick, known?: OpenedTicks) {
+  const { replace, ticks } = known ?? (yield* readTicks(tick.job))
   const verdict = isManual(tick) ? "due" : judgeTick(ticks, tick, yield* Clock.currentTimeMillis)
   const entry = isManual(tick) ? { ...tick, job: manualEntryOf(tick.job) } : asRecorded(ticks, tick)
   const record = { ticks: [...ticks.filter(({ job }) => job !== entry.job), entry] }
@@ -31,31 +31,40 @@ const judge = Effect.fnUntraced(function* (tick: Tick) {
 })
 
 /** Undefined until another process has recorded this tick or a later one, and while the store does not answer. */
-export const findRecorded = (tick: Tick): Effect.Effect<NotRun | undefined, never, LeaseStore> =>
-  Effect.match(judge(tick), { onFailure: () => undefined, onSuccess: ({ settled }) => settled })
+export const findRecorded = (tick: Tick, known?: OpenedTicks): Effect.Effect<NotRun | undefined, never, LeaseStore> =>
+  Effect.match(judge(tick, known), { onFailure: () => undefined, onSuccess: ({ settled }) => settled })
 
-/** One try to record the tick; undefined means try again. */
-export const recordTick = (
-  tick: Tick,
-  lease: TickLease
-): Effect.Effect<NotRun | "recorded" | undefined, never, LeaseStore> =>
-  Effect.gen(function* () {
+/**
+ * One try to record the tick; undefined means try again. `known` saves a read, unless the ticks have changed since.
+ * Only a write can show that they have not, so `known` is never a reason to skip the tick.
+ */
+export const recordTick = Effect.fnUntraced(
+  function* (
+    tick: Tick,
+    lease: TickLease,
+    known: OpenedTicks | undefined
+  ): Effect.fn.Return<NotRun | "recorded" | undefined, LeaseStoreError, LeaseStore> {
     const by = lease.holder()
     if (by === undefined) return undefined
+    const guess = known && (yield* judge(tick, known))
+    if (guess?.verdict === "due" && (yield* guess.replace(guess.record, by))) return "recorded"
     const { record, replace, settled, verdict } = yield* judge(tick)
     if (settled !== undefined) return settled
     if (verdict === "expired") return skipped("its period was over when this process got the job's lease")
     if (!(yield* replace(record, by))) return undefined
     if (verdict === "dueDespiteFuture") yield* Effect.logWarning(recordedInFuture, fieldsOf(tick))
-    return "recorded" as const
-  }).pipe(
-    Effect.catch(({ message }: LeaseStoreError) =>
-      Effect.logWarning("the job waits, because its tick cannot be recorded", {
-        job: tick.job,
-        reason: message
-      }).pipe(logSeldom(`tick not recorded: ${tick.job}`), Effect.as(undefined))
+    return "recorded"
+  },
+  (recording, { job }) =>
+    recording.pipe(
+      Effect.catch(({ message }) =>
+        Effect.logWarning("the job waits, because its tick cannot be recorded", { job, reason: message }).pipe(
+          logSeldom(`tick not recorded: ${job}`),
+          Effect.as(undefined)
+        )
+      )
     )
-  )
+)
 
 const recordedInFuture =
   "the job's last tick is recorded in the future, so it may run twice; check the clocks of all machines"
@@ -80,20 +89,20 @@ export const recordOutcome = Effect.fnUntraced(function* (
     outcome,
     ...(error !== undefined && { error: shortError(error) })
   }
-  const write = Effect.fnUntraced(function* ({ replace, ...runs }: Opened<Runs>) {
+  const write = ({ replace, ...runs }: Opened<Runs>) => {
     const by = lease.holder()
-    return by !== undefined && (yield* replace(withRun(runs, run), by))
-  })
-  const readAndWrite = Effect.flatMap(readRuns(tick.job), write).pipe(
+    return by === undefined ? Effect.succeed(false) : replace(withRun(runs, run), by)
+  }
+  const readAndWrite = () =>
+    Effect.flatMap(readRuns(tick.job), write).pipe(
+      Effect.orElseSucceed(() => false),
+      Effect.repeat({ until: (isWritten) => isWritten, schedule: Schedule.spaced("500 millis") })
+    )
+  yield* (known === undefined ? Effect.succeed(false) : write(known)).pipe(
     Effect.orElseSucceed(() => false),
-    Effect.repeat({ until: (isWritten) => isWritten, schedule: Schedule.spaced("500 millis") })
-  )
-  yield* Effect.gen(function* () {
-    const isWritten = known !== undefined && (yield* Effect.orElseSucceed(write(known), () => false))
-    if (!isWritten) yield* readAndWrite
-  }).pipe(
+    Effect.filterOrElse((isWritten) => isWritten, readAndWrite),
     Effect.timeoutOrElse({
-      duration: "10 seconds",
+      duration: 10_000,
       orElse: () => Effect.logWarning("the job's outcome could not be recorded", { ...fieldsOf(tick), outcome })
     })
   )

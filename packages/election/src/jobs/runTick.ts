@@ -2,13 +2,13 @@
 import { monotonicMillis } from "@coterie/membership"
 import { Clock, Duration, Effect, Random, Schema, Semaphore } from "effect"
 
-import { Election } from "../Election.ts"
 import { LeaderLease, LeadershipLost } from "../leadership/LeaderLease.ts"
 import { untilKnown } from "../leadership/untilKnown.ts"
 import type { LeaseStore } from "../stores/LeaseStore.ts"
+import type { Contending } from "../strategies/lease/LeaseElection.ts"
 import type { Ending, Runs } from "./core/runs.ts"
 import { isManual, lifetimeOf, type Tick } from "./core/ticks.ts"
-import { type Opened, readRuns } from "./jobNotes.ts"
+import { type Opened, type OpenedTicks, readRuns } from "./jobNotes.ts"
 import { findRecorded, type NotRun, recordOutcome, recordTick } from "./recordTick.ts"
 import type { NextPoll } from "./sharedPolls.ts"
 import type { TickLease } from "./tickLease.ts"
@@ -31,6 +31,10 @@ interface TickRun<A extends Ending, E> {
   /** Its `job` is the name of the lease. */
   readonly tick: Tick
   readonly lease: TickLease
+  /** The election for that lease. */
+  readonly election: Contending
+  /** The ticks as they were read together with the lease, if the election has not read the lease again. */
+  readonly knownTicks?: () => OpenedTicks | undefined
   /** The job. It is started at most once. */
   readonly run: Effect.Effect<A, E, LeaderLease | LeaseStore>
   /** Ends the wait with this reason, unless the job has started. */
@@ -48,9 +52,9 @@ interface TickRun<A extends Ending, E> {
  * releases the lease. `Lost` means that the job was interrupted when the lease was lost.
  */
 export const runTick = Effect.fnUntraced(function* <A extends Ending, E>(job: TickRun<A, E>) {
-  const election = yield* Election
+  const { election } = job
   // A tick that is being recorded must run, because no other process will run it. So nothing gives up during a claim.
-  const claiming = yield* Semaphore.make(1)
+  const claiming = Semaphore.makeUnsafe(1)
   let hasStarted = false as boolean
   let runs: Opened<Runs> | undefined
   const rememberRuns = Effect.ignore(Effect.map(readRuns(job.tick.job), (read) => (runs = read)))
@@ -59,9 +63,9 @@ export const runTick = Effect.fnUntraced(function* <A extends Ending, E>(job: Ti
     const { check } = yield* LeaderLease
     if (job.isRunningHere?.() === true) return undefined
     yield* check
-    // Now, so that it shares the round trip in which the ticks are read.
+    // Now, so that it shares the round trip in which the tick is recorded.
     yield* Effect.forkChild(rememberRuns, { startImmediately: true })
-    const verdict = yield* recordTick(job.tick, job.lease)
+    const verdict = yield* recordTick(job.tick, job.lease, job.knownTicks?.())
     if (verdict === "recorded") yield* Effect.map(check, () => (hasStarted = true))
     return verdict
   })
@@ -76,16 +80,17 @@ export const runTick = Effect.fnUntraced(function* <A extends Ending, E>(job: Ti
       Effect.succeed(hasStarted ? ({ _tag: "Lost" } as const) : undefined)
     )
   )
-  const wait = Effect.gen(function* () {
-    const notRun = yield* Effect.raceFirst(
-      watch(job, () => hasStarted),
-      Effect.map(job.giveUp ?? Effect.never, (reason): NotRun => ({ _tag: "Skipped", reason }))
-    )
-    yield* claiming.take(1)
-    return hasStarted ? yield* Effect.never : notRun
-  })
+  const unlessStarted = (notRun: NotRun) =>
+    Effect.flatMap(claiming.take(1), () => (hasStarted ? Effect.never : Effect.succeed(notRun)))
 
-  const result = yield* Effect.raceFirst(contend, wait)
+  const result = yield* Effect.raceAllFirst([
+    contend,
+    Effect.flatMap(
+      watch(job, () => hasStarted),
+      unlessStarted
+    ),
+    Effect.flatMap(job.giveUp ?? Effect.never, (reason) => unlessStarted({ _tag: "Skipped", reason }))
+  ])
   // Outside the leadership: a job that blocks its process for a whole lease loses it, and the election then takes the lease again.
   if (result._tag === "Ran") yield* recordOutcome(job.tick, job.lease, result, runs)
   return result
@@ -103,10 +108,10 @@ const pollMillis = { first: 100, max: 500 }
  * process is enough for that. A manual run has no period, so it waits about one lease.
  */
 const watch = Effect.fnUntraced(function* <A extends Ending, E>(
-  { isQueued, lease, nextPoll = Effect.sleep, tick }: TickRun<A, E>,
+  { election, isQueued, lease, nextPoll = Effect.sleep, tick }: TickRun<A, E>,
   hasStarted: () => boolean
-): Effect.fn.Return<NotRun, never, Election | LeaseStore> {
-  const { explainWait = Effect.undefined, quorum } = yield* Election
+): Effect.fn.Return<NotRun, never, LeaseStore> {
+  const { explainWait = Effect.undefined, quorum } = election
   const beganAtMillis = yield* monotonicMillis
   let polledAtMillis = beganAtMillis
   let heldMillis = 0

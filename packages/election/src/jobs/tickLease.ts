@@ -8,7 +8,7 @@
 import { Deferred, type Duration, Effect, Schedule, Semaphore } from "effect"
 
 import { retryDelay } from "../leadership/untilKnown.ts"
-import type { Holder, LeaseStore } from "../stores/LeaseStore.ts"
+import type { Holder, Lease, LeaseStore, LeaseStoreError, TakeOver } from "../stores/LeaseStore.ts"
 
 type Store = LeaseStore["Service"]
 
@@ -35,35 +35,40 @@ export const makeTickLease = (name: string, length: Duration.Duration): TickLeas
   /** The last takeover that was not refused. If it has had no answer, it may have succeeded. */
   let claimed: { readonly store: Store; readonly holder: string; isAnswered: boolean } | undefined
 
+  const takeOver = (store: Store, claim: TakeOver) => {
+    if (isOver) return Effect.undefined
+    const before = claimed
+    const current = { store, holder: claim.holder, isAnswered: false }
+    claimed = current
+    return Effect.map(store.takeOver(name, claim), (epoch) => {
+      current.isAnswered = true
+      if (epoch === undefined) claimed = before
+      else held = { holder: claim.holder, epoch }
+      return epoch
+    })
+  }
+
   const wrap = (store: Store): Store => ({
     ...store,
-    takeOver: Effect.fnUntraced(
-      function* (_, claim) {
-        if (isOver) return undefined
-        const before = claimed
-        const current = { store, holder: claim.holder, isAnswered: false }
-        claimed = current
-        const epoch = yield* store.takeOver(name, claim)
-        current.isAnswered = true
-        if (epoch === undefined) claimed = before
-        else held = { holder: claim.holder, epoch }
-        return epoch
-      },
-      (call) => oneAtATime.withPermit(call)
-    ),
+    takeOver: (_, claim) => oneAtATime.withPermit(Effect.suspend(() => takeOver(store, claim))),
     release: (_, by) => Effect.suspend(() => (isOver ? Effect.succeed(true) : store.release(name, by)))
   })
 
-  const releaseOnce = Effect.gen(function* () {
-    if (claimed === undefined) return
+  const releaseOnce = Effect.suspend(() => {
+    if (claimed === undefined) return Effect.void
     const { holder, isAnswered, store } = claimed
-    const lease = isAnswered ? held : yield* store.read(name)
-    if (lease?.holder === holder) yield* store.release(name, { holder, epoch: lease.epoch })
+    const found: Effect.Effect<Holder | Lease | undefined, LeaseStoreError> = isAnswered
+      ? Effect.succeed(held)
+      : store.read(name)
+    return Effect.flatMap(found, (lease) =>
+      lease?.holder === holder ? Effect.asVoid(store.release(name, { holder, epoch: lease.epoch })) : Effect.void
+    )
   })
 
   const release = Effect.suspend(() => {
     if (isOver) return Effect.void
     isOver = true
+    if (claimed === undefined) return Effect.void
     return oneAtATime.withPermit(releaseOnce).pipe(
       Effect.retry({ times: 2, schedule: Schedule.spaced(retryDelay) }),
       Effect.timeout(length),

@@ -26,29 +26,30 @@ export type OwnLeadership =
 
 /** Reports for one election; its name becomes the attribute `election`. */
 export const makeElectionReporter = (election: string) => {
-  const set = (metric: "isLeader" | "term" | "quorum", value: number): Effect.Effect<void> =>
-    Metric.update(Metric.withAttributes(metrics[metric], { election }), value)
+  // Made once, because a metric with new attributes must look up its series again.
+  const gauges = {
+    isLeader: Metric.withAttributes(metrics.isLeader, { election }),
+    term: Metric.withAttributes(metrics.term, { election }),
+    quorum: Metric.withAttributes(metrics.quorum, { election })
+  }
+  const set = (metric: keyof typeof gauges, value: number): Effect.Effect<void> => Metric.update(gauges[metric], value)
   const changed = (cause: string): Effect.Effect<void> =>
     Metric.update(Metric.withAttributes(metrics.changes, { election, cause }), 1)
   return {
     set,
     changed,
     /** Exports `election_is_leader` before this node has ever led. It adds 0, as another node of this process may lead. */
-    start: Effect.suspend(() => Metric.modify(Metric.withAttributes(metrics.isLeader, { election }), 0)),
+    start: Metric.modify(gauges.isLeader, 0),
     /** Reports that this node won or lost leadership. */
-    own: Effect.fnUntraced(function* (self: NodeId, news: OwnLeadership) {
+    own: (self: NodeId, news: OwnLeadership): Effect.Effect<void> => {
       const leads = news._tag === "Lead"
       const cause = news._tag === "Lead" ? "elected" : news.reason
-      const { epoch } = news
-      yield* set("isLeader", leads ? 1 : 0)
-      yield* set("term", epoch)
-      yield* changed(cause)
-      yield* Effect.logInfo(leads ? "this node leads" : "this node no longer leads", {
-        election,
-        self,
-        token: epoch,
-        cause
-      })
-    })
+      const fields = { election, self, token: news.epoch, cause }
+      return set("isLeader", leads ? 1 : 0).pipe(
+        Effect.andThen(set("term", news.epoch)),
+        Effect.andThen(changed(cause)),
+        Effect.andThen(Effect.logInfo(leads ? "this node leads" : "this node no longer leads", fields))
+      )
+    }
   }
 }

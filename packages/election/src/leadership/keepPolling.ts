@@ -10,6 +10,9 @@ export interface Polled {
   readonly poll: Effect.Effect<void>
   /** No poll is needed before this time, by the lease clock. */
   readonly restsUntilMillis: () => number
+  readonly isHolder: () => boolean
+  /** Sets the function to call after each event, which may have changed the other two. */
+  readonly afterEvents: (listener: (() => void) | undefined) => void
 }
 
 /** Runs until it is interrupted. */
@@ -18,18 +21,25 @@ export const keepPolling = Effect.fnUntraced(function* (node: Polled, interval: 
   const leaseNow = yield* leaseTimeReader
   const intervalMillis = Duration.toMillis(interval)
 
-  // One long timer would not do: timers stand still while the machine is suspended, and a lease does not.
   const rest = Effect.callback<void>((resume) => {
-    const check = (nowMillis: number): void => {
-      if (leaseNow() < node.restsUntilMillis()) alarm.set(nextBeat(nowMillis, intervalMillis))
-      else {
-        alarm.clear()
-        resume(Effect.void)
-      }
+    const setAlarm = (): void => {
+      // Timers stand still while the machine is suspended, and a lease does not. A follower can wait for its next beat.
+      const sleepMillis = node.isHolder() ? 0 : Math.max(0, node.restsUntilMillis() - leaseNow() - intervalMillis)
+      alarm.set(nextBeat(monotonicMillisOf(clock) + sleepMillis, intervalMillis))
+    }
+    const stop = (): void => {
+      node.afterEvents(undefined)
+      alarm.clear()
+    }
+    const check = (): void => {
+      if (leaseNow() < node.restsUntilMillis()) return setAlarm()
+      stop()
+      resume(Effect.void)
     }
     const alarm = makeAlarm(clock, check)
-    check(monotonicMillisOf(clock))
-    return Effect.sync(alarm.clear)
+    node.afterEvents(setAlarm)
+    check()
+    return Effect.sync(stop)
   })
   return yield* rest.pipe(Effect.andThen(node.poll), Effect.delay(interval), Effect.forever, keepRunning("election"))
 })

@@ -75,15 +75,24 @@ export const makeLeaderWork = Effect.fnUntraced(function* (
 ) {
   yield* refuseUnknown("makeLeaderWork", optionNames, options)
   yield* refuseUnknown("makeLeaderWork", ["earlier", "record"], options.grants, "grants.")
+  return leaderWorkOn(self, (matches) => firstOf(changes, matches), options)
+})
+
+/** `makeLeaderWork` for a strategy that can wait for a leadership by itself. */
+export const leaderWorkOn = (
+  self: NodeId,
+  first: (matches: (leadership: Leadership) => boolean) => Effect.Effect<Leadership>,
+  options: LeaderWorkOptions
+) => {
   const { remaining = unlimited } = options
   const leaseOf = makeLeaseOf(self, options)
   let running = 0
-  const idle = yield* Latch.make(true)
+  const idle = Latch.makeUnsafe(true)
   const count = (change: number) =>
     Effect.sync(() => ((running += change) === 0 ? idle.openUnsafe() : idle.closeUnsafe()))
   // Exactly one of the two is open. Work may rely on no leadership that is being released.
-  const releasing = yield* Latch.make(false)
-  const settled = yield* Latch.make(true)
+  const releasing = Latch.makeUnsafe(false)
+  const settled = Latch.makeUnsafe(true)
   // Releases can overlap, and the last one would give away the lease of work that started after the first.
   let releases = 0
   const countRelease = (change: number) =>
@@ -98,7 +107,7 @@ export const makeLeaderWork = Effect.fnUntraced(function* (
    * does not restart in a loop.
    */
   const won: Effect.Effect<number> = Effect.gen(function* () {
-    const { term } = yield* first(changes, ({ leader }) => leader === self)
+    const { term } = yield* first(({ leader }) => leader === self)
     if (releasing.isOpen()) return yield* Effect.andThen(settled.await, won)
     return Duration.isPositive(yield* remaining(term)) ? term : yield* Effect.delay(won, retryDelay)
   })
@@ -109,7 +118,7 @@ export const makeLeaderWork = Effect.fnUntraced(function* (
     const lostTo = (leader?: NodeId) => Effect.fail(new LeadershipLost({ node: self, term, leader }))
     const replaced = Effect.flatMap(
       // A later term of our own also ends this one: another node may have led in between.
-      first(changes, (now) => now.leader !== self || now.term !== term),
+      first((now) => now.leader !== self || now.term !== term),
       ({ leader }) => lostTo(leader)
     )
     const released = Effect.flatMap(releasing.await, () => lostTo(undefined))
@@ -120,7 +129,7 @@ export const makeLeaderWork = Effect.fnUntraced(function* (
         releasing.isOpen() ? lostTo(undefined) : Effect.scoped(Effect.provideService(effect, LeaderLease, lease)),
       () => count(-1)
     )
-    return yield* Effect.raceFirst(Effect.raceAllFirst([released, replaced, untilDeadline(lease)]), work)
+    return yield* Effect.raceAllFirst([released, replaced, untilDeadline(lease), work])
   })
 
   const afterWork = <A, E, R>(release: Effect.Effect<A, E, R>) =>
@@ -131,7 +140,7 @@ export const makeLeaderWork = Effect.fnUntraced(function* (
     )
 
   return { whileLeader, afterWork } satisfies LeaderWork
-})
+}
 
 /** Builds the `LeaderLease` of a term. */
 const makeLeaseOf = (
@@ -182,7 +191,7 @@ const untilDeadline = (lease: LeaderLease["Service"]): Effect.Effect<never, Lead
  * Waits for the first matching element. If the source ends without one, its owner is shutting down, so this waits for
  * ever.
  */
-const first = <A>(source: Stream.Stream<A>, matches: (value: A) => boolean): Effect.Effect<A> =>
+const firstOf = <A>(source: Stream.Stream<A>, matches: (value: A) => boolean): Effect.Effect<A> =>
   source.pipe(
     Stream.filter(matches),
     Stream.runHead,

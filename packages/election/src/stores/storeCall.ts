@@ -21,14 +21,16 @@ export const makeStoreCall =
   (store: string, timeout: Duration.Duration) =>
   (operation: LeaseStoreError["operation"]) =>
   <A>(call: Effect.Effect<A, Reason>): Effect.Effect<A, LeaseStoreError> =>
-    call.pipe(
-      Effect.timeoutOrElse({
-        duration: timeout,
-        orElse: (): Effect.Effect<never, Reason> =>
-          Effect.fail(new TimedOut({ afterMillis: Duration.toMillis(timeout) }))
-      }),
-      Effect.mapError((reason) => new LeaseStoreError({ store, operation, reason: withRemedy(store, reason) }))
+    Effect.mapError(
+      Duration.isFinite(timeout) ? within(call, timeout) : call,
+      (reason) => new LeaseStoreError({ store, operation, reason: withRemedy(store, reason) })
     )
+
+const within = <A>(call: Effect.Effect<A, Reason>, duration: Duration.Duration): Effect.Effect<A, Reason> =>
+  Effect.timeoutOrElse(call, {
+    duration,
+    orElse: () => Effect.fail(new TimedOut({ afterMillis: Duration.toMillis(duration) }))
+  })
 
 /** These stores have the same parameters for TLS. */
 const withRemedy = (store: string, reason: Reason): Reason =>

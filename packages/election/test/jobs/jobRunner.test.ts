@@ -95,13 +95,13 @@ it.effect(
 )
 
 it.effect(
-  "a run takes six round trips to the store",
+  "a run takes five round trips to the store",
   inWorld(function* ({ a, status }) {
     const moments = new Set()
     a.fault = (_, call) => Effect.flatMap(Clock.currentTimeMillis, (now) => (moments.add(now), Effect.delay(call, 10)))
     const tick = yield* a.tick()
     yield* Effect.repeat(TestClock.adjust(10), { times: 9 })
-    assert.deepStrictEqual([results(tick), moments.size], [["here"], 6])
+    assert.deepStrictEqual([results(tick), moments.size], [["here"], 5])
     assert.deepInclude(yield* status(), { outcome: "succeeded" })
   })
 )
@@ -400,4 +400,36 @@ it.effect.each([
     }
     assert.deepStrictEqual([runs.map(({ atMillis }) => Math.floor(atMillis / 1000)), warnings], [seconds, []])
   })()
+)
+
+it.effect(
+  "reads the ticks again after a wait for the lease, since an emptied store repeats their versions",
+  inWorld(function* ({ a, b, runs, store }) {
+    yield* Effect.andThen(a.tick(takes(70)), TestClock.adjust(minute))
+    const tick = yield* b.tick()
+    yield* pass(9.9)
+    // From its takeover on, b finds that another process has recorded its tick, under the version that b has read.
+    const { version } = yield* store.notes.read("app.report", "jobs")
+    const text = JSON.stringify({
+      version: 1,
+      ticks: [{ job: "app.report", atMillis: 60_000, periodMillis: 60_000, id: "c#1" }]
+    })
+    let hasLease = false
+    b.fault = (operation, call) => {
+      hasLease ||= operation === "takeOver"
+      return hasLease && operation === "readNote" ? Effect.succeed({ version, text }) : call
+    }
+    yield* pass(2)
+    assert.deepStrictEqual([results(tick), runs.length], [["elsewhere"], 1])
+  })
+)
+
+it.effect(
+  "a job's check fails once its run has ended",
+  inWorld(function* ({ a }) {
+    let kept
+    yield* a.tick({ job: (leading) => Effect.sync(() => (kept = leading).check()) })
+    yield* pass(0.1)
+    assert.throws(() => kept.check(), /no longer leads/)
+  })
 )

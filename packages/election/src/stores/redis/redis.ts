@@ -108,23 +108,28 @@ const makeCalls = Effect.fnUntraced(function* ({ timeout, url }: typeof RedisLea
   const during = makeStoreCall("redis", timeout)
   const memories = new Map<string, Remembered>()
 
+  const send = Effect.fnUntraced(function* (
+    name: string,
+    operation: LeaseStoreError["operation"],
+    own: ReadonlyArray<string | number>
+  ) {
+    const { areNotesLost = false, notes: known = noNotes } = memories.get(name) ?? {}
+    const isRead = operation === "read" || operation === "readNote"
+    const lost = areNotesLost && !isRead ? JSON.stringify(known.byName) : ""
+    const words = [isRead ? "read" : operation, known.atMillis, lost, ...own]
+    const { confirm, reply } = yield* run({ key: `${place.prefix}${name}`, words, known })
+    const nowMillis = yield* monotonicMillis
+    const before = memories.get(name)
+    const notes = before !== undefined && before.notes.atMillis > reply.notes.atMillis ? before.notes : reply.notes
+    memories.set(name, {
+      ...remember(before, reply, nowMillis),
+      notes,
+      areNotesLost: notes !== reply.notes
+    })
+    if (reply.isDone) yield* confirm
+    return reply
+  })
   const call = (name: string, operation: LeaseStoreError["operation"], own: ReadonlyArray<string | number> = []) =>
-    Effect.gen(function* () {
-      const { areNotesLost = false, notes: known = noNotes } = memories.get(name) ?? {}
-      const isRead = operation === "read" || operation === "readNote"
-      const lost = areNotesLost && !isRead ? JSON.stringify(known.byName) : ""
-      const words = [isRead ? "read" : operation, known.atMillis, lost, ...own]
-      const { confirm, reply } = yield* run({ key: `${place.prefix}${name}`, words, known })
-      const nowMillis = yield* monotonicMillis
-      const before = memories.get(name)
-      const notes = before !== undefined && before.notes.atMillis > reply.notes.atMillis ? before.notes : reply.notes
-      memories.set(name, {
-        ...remember(before, reply, nowMillis),
-        notes,
-        areNotesLost: notes !== reply.notes
-      })
-      if (reply.isDone) yield* confirm
-      return reply
-    }).pipe(during(operation))
+    during(operation)(send(name, operation, own))
   return { call, memoryOf: (name: string): RedisMemory | undefined => memories.get(name) }
 })

@@ -72,15 +72,15 @@ export const makeRedisPrimary = (
     const address = importer ?? at.address
     const send = connect(address, place.login)
     const nowMillis = yield* Clock.currentTimeMillis
-    const evaluate = (named = "") =>
+    const evaluate = (named = "") => {
+      const script = send("EVAL", leaseScript, 1, key, at.configEpoch, named, nowMillis, ...words)
       // Sent together: `ASKING` holds for the connection's next command only.
-      Effect.all(
-        [
-          importer === undefined ? Effect.void : send("ASKING"),
-          send("EVAL", leaseScript, 1, key, at.configEpoch, named, nowMillis, ...words)
-        ],
-        { concurrency: 2 }
-      ).pipe(Effect.flatMap(([, reply]) => readReply(reply, known)))
+      const sent =
+        importer === undefined
+          ? script
+          : Effect.zipWith(send("ASKING"), script, (_, reply) => reply, { concurrent: true })
+      return Effect.flatMap(sent, (reply) => readReply(reply, known))
+    }
 
     let reply = yield* evaluate(namedServers.get(address))
     if (!reply.isNamed) {

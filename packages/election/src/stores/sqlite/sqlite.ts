@@ -4,6 +4,8 @@
  * Not for network file systems, whose locks and shared memory SQLite cannot rely on. A process that is paused in the
  * middle of a write keeps the file locked, and no process leads until it resumes or exits.
  */
+import type { StatementSync } from "node:sqlite"
+
 import { checkOptions, duration, timeProblem } from "@coterie/membership/internal/options"
 import { Duration, Effect, Layer, Schema } from "effect"
 
@@ -49,15 +51,21 @@ const make = Effect.fnUntraced(function* ({ path, timeout }: typeof SqliteLeaseO
     (open) => Effect.sync(() => open.close())
   )
   const run = <A>(statement: () => A) => attempt(() => use(statement), timeout)
+  const statements = new Map<string, StatementSync>()
+  const prepared = (sql: string) => {
+    const statement = statements.get(sql) ?? database.prepare(sql)
+    statements.set(sql, statement)
+    return statement
+  }
   return makeSqlLeaseStore({
     system: "sqlite",
     // Each statement has the deadline itself, and says what it waited for.
     timeout: Duration.infinity,
     table: Effect.succeed(leaseTable),
-    find: ({ parameters, sql }) => run(() => database.prepare(sql).get(...parameters)),
+    find: ({ parameters, sql }) => run(() => prepared(sql).get(...parameters)),
     change: ({ statement }) => {
       const { parameters, sql } = statement()
-      return run(() => Number(database.prepare(sql).run(...parameters).changes) === 1)
+      return run(() => Number(prepared(sql).run(...parameters).changes) === 1)
     }
   })
 })

@@ -48,21 +48,33 @@ const leavingNoTrace = (path: string): string | URL =>
 export const attempt = <A>(
   run: () => A,
   timeout: Duration.Duration
-): Effect.Effect<A, ProtocolViolation | TimedOut | Unavailable> =>
-  Effect.try({ try: run, catch: sqliteFailed }).pipe(
-    Effect.retry({
-      while: ({ code }) => code === codes.busy,
-      schedule: Schedule.jittered(Schedule.spaced(Duration.millis(20)))
-    }),
-    Effect.mapError(({ code, detail }) =>
-      foreign.has(code) ? new ProtocolViolation({ detail }) : new Unavailable({ detail })
-    ),
-    Effect.timeoutOrElse({
-      duration: timeout,
-      // Statements are synchronous, so only a lock can make one wait.
-      orElse: () => Effect.fail(new TimedOut({ afterMillis: Duration.toMillis(timeout), detail: "database is locked" }))
-    })
+): Effect.Effect<A, ProtocolViolation | TimedOut | Unavailable> => {
+  const once = Effect.try({ try: run, catch: sqliteFailed })
+  // Statements are synchronous, so only a lock can make one wait. Without one, it needs no schedule and no timer.
+  return once.pipe(
+    Effect.catch((failure) =>
+      isBusy(failure)
+        ? Effect.retry(once, { while: isBusy, schedule: whileBusy }).pipe(
+            Effect.delay(retryMillis),
+            Effect.mapError(reasonOf),
+            Effect.timeoutOrElse({
+              duration: timeout,
+              orElse: () =>
+                Effect.fail(new TimedOut({ afterMillis: Duration.toMillis(timeout), detail: "database is locked" }))
+            })
+          )
+        : Effect.fail(reasonOf(failure))
+    )
   )
+}
+
+const retryMillis = 20
+const whileBusy = Schedule.jittered(Schedule.spaced(retryMillis))
+
+const isBusy = ({ code }: SqliteFailed): boolean => code === codes.busy
+
+const reasonOf = ({ code, detail }: SqliteFailed): ProtocolViolation | Unavailable =>
+  foreign.has(code) ? new ProtocolViolation({ detail }) : new Unavailable({ detail })
 
 /** What SQLite says of a statement that failed. */
 class SqliteFailed extends Data.TaggedError("SqliteFailed")<{

@@ -18,7 +18,7 @@ import { inSeconds } from "../../leadership/core/clockTerm.ts"
 import { makeLeadershipNews } from "../../leadership/leadershipNews.ts"
 import { preferWorkers } from "../../leadership/preferWorkers.ts"
 import { mustLead, refuseTransfer, stepDownAtClose, uninterrupted } from "../../leadership/resign.ts"
-import { makeLeaderWork } from "../../leadership/whileLeader.ts"
+import { leaderWorkOn } from "../../leadership/whileLeader.ts"
 import { LeaseStore, type TakeOver } from "../../stores/LeaseStore.ts"
 import { explainLease } from "./core/leaseContenderReasons.ts"
 import {
@@ -49,10 +49,6 @@ export const LeaseElection = {
     Layer.effect(Election, Effect.flatMap(check(options), takePart))
 }
 
-/** The election without `preferWorkers`, for a lease that only workers contend for, such as a job's. */
-export const bareLeaseElection = (options: LeaseElectionOptionsInput): Layer.Layer<Election, never, LeaseStore> =>
-  Layer.effect(Election, Effect.flatMap(check(options), make))
-
 const check = (options: LeaseElectionOptionsInput) => checkOptions("LeaseElection", LeaseElectionOptions, options)
 
 /** A lease tells nothing about the other contenders, so only a node that is also a member can prefer workers. */
@@ -62,7 +58,8 @@ const takePart = Effect.fnUntraced(function* (options: typeof LeaseElectionOptio
   return membership?.self === options.self ? yield* preferWorkers(election, membership, options.name) : election
 })
 
-const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.Type) {
+/** Starts a contender with its leader's work. The caller must end its leadership, and close the `scope` that it gets. */
+export const contend = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.Type) {
   const { self, termsAbove = 0 } = options
   const smallTermsAbove = inSeconds(termsAbove)
   const timing = timingOf(options)
@@ -72,12 +69,11 @@ const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.T
   const holder = holderName(self, yield* randomRun, proof?.name)
   // This scope outlives the handover at shutdown, during which the node must keep renewing its lease.
   const scope = yield* Scope.fork(yield* Effect.scope)
-  const { announce, changes, until } = yield* makeLeadershipNews
+  const news = yield* makeLeadershipNews
   const confirmed = yield* makeLeadershipNews
-  const announceAll = (leadership: Leadership) => Effect.andThen(announce(leadership), confirmed.announce(leadership))
   const timeOf = (millis: (state: ContenderState, now: number) => number): Effect.Effect<Duration.Duration> =>
     Effect.suspend(() => Effect.map(node.query(millis), Duration.millis))
-  const work = yield* makeLeaderWork(self, changes, {
+  const work = leaderWorkOn(self, news.first, {
     remaining: (term) => timeOf(leaseLeftMillis(term)),
     termIsFencingToken: true,
     smallTerm: (term): Effect.Effect<number | undefined> =>
@@ -102,19 +98,35 @@ const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.T
   const node = yield* makeLeaseElectionNode(
     { self, holder, name: options.name, timing, proof },
     {
-      announce,
+      announce: news.announce,
       announceConfirmed: confirmed.announce,
       // Runs in the node's scope. Work that resigns is interrupted, and that must not interrupt the lease's release.
       stopWork: (stopped) => Effect.asVoid(Effect.forkIn(work.afterWork(stopped), scope))
     }
   ).pipe(Effect.provideService(LeaseStore, store), Scope.provide(scope))
+  yield* Effect.acquireRelease(leaseElectionLoop.running(true), () => leaseElectionLoop.running(false))
+  const contending: Contending = {
+    whileLeader: work.whileLeader,
+    quorum: node.query(({ reachable }) => ({ alive: reachable ? 1 : 0, needed: 1, present: reachable })),
+    explainWait: Effect.flatMap(node.wait, (wait) => (wait ? describeWait(wait) : Effect.undefined))
+  }
+  return { confirmed, contending, holder, news, node, scope, standAside }
+})
 
+/** What a tick of a job needs of an election. */
+export type Contending = Pick<Election["Service"], "explainWait" | "quorum" | "whileLeader">
+
+const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.Type) {
+  const { self } = options
+  const store = yield* LeaseStore
+  const { confirmed, contending, holder, news, node, scope, standAside } = yield* contend(options)
+  const { announce, changes, until } = news
+  const announceAll = (leadership: Leadership) => Effect.andThen(announce(leadership), confirmed.announce(leadership))
   const view = { self, isLeader: node.query(isLeader), leadership: node.leadership }
   const stepDown = mustLead(view).pipe(
     Effect.andThen(node.apply({ _tag: "StepDown" })),
     Effect.andThen(until(Effect.map(node.query(isSteppingDown), (is) => !is)))
   )
-  yield* Effect.acquireRelease(leaseElectionLoop.running(true), () => leaseElectionLoop.running(false))
   // A claim that is in progress may still win the lease, which would then be held by a process that is gone.
   yield* stepDownAtClose(Effect.andThen(until(node.query(hasNoClaim)), stepDown), {
     scope,
@@ -125,20 +137,18 @@ const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.T
 
   return Election.of({
     ...view,
-    quorum: node.query(({ reachable }) => ({ alive: reachable ? 1 : 0, needed: 1, present: reachable })),
+    ...contending,
     termsFence: true,
-    failOver: failOverOf(timing),
+    failOver: failOverOf(timingOf(options)),
     survivesRestarts: store.survivesRestarts ?? false,
     isLocal: store.system === "sqlite",
-    shardCounts: storedCounts(given, { ...options, holder, whileLeader: work.whileLeader }),
+    shardCounts: storedCounts(store, { ...options, holder, whileLeader: contending.whileLeader }),
     standAside,
     changes,
     confirmedChanges: confirmed.changes,
     renewNow: node.apply({ _tag: "RenewNow" }),
-    whileLeader: work.whileLeader,
     resign: stepDown.pipe(uninterrupted(scope), Effect.withSpan("LeaseElection.resign")),
     transfer: refuseTransfer(view, "a lease is taken by whoever asks for it first"),
-    explainWait: Effect.flatMap(node.wait, (wait) => (wait ? describeWait(wait) : Effect.undefined)),
     explain: Effect.flatMap(node.leadership, ({ term }) =>
       node.query((state, nowMillis) => explainLease(state, nowMillis, term))
     )
@@ -146,21 +156,28 @@ const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.T
 })
 
 /** Wraps a store so that a takeover succeeds only with an epoch above `floor`, and asks for the time of day in ms. */
-const withEpochsAbove = (store: LeaseStore["Service"], floor: number): LeaseStore["Service"] => {
-  const takeOver = Effect.fnUntraced(function* (name: string, first: TakeOver) {
-    const { holder } = first
-    const epochMin = Math.max(first.epochMin, floor + 1, Math.floor(yield* Clock.currentTimeMillis))
-    let { from } = first
-    for (;;) {
-      const epoch = yield* store.takeOver(name, { ...first, from, epochMin, epochsAbove: floor })
-      if (epoch === undefined || epoch > floor) return epoch
-      // The store chooses epochs itself, and each takeover raises them.
-      from = yield* store.read(name)
-      if (from?.holder !== holder) return undefined
-    }
-  })
-  return { ...store, takeOver }
-}
+const withEpochsAbove = (store: LeaseStore["Service"], floor: number): LeaseStore["Service"] => ({
+  ...store,
+  takeOver: (name, claim) => takeOverAbove(store, floor, name, claim)
+})
+
+const takeOverAbove = Effect.fnUntraced(function* (
+  store: LeaseStore["Service"],
+  floor: number,
+  name: string,
+  first: TakeOver
+) {
+  const { holder } = first
+  const epochMin = Math.max(first.epochMin, floor + 1, Math.floor(yield* Clock.currentTimeMillis))
+  let { from } = first
+  for (;;) {
+    const epoch = yield* store.takeOver(name, { ...first, from, epochMin, epochsAbove: floor })
+    if (epoch === undefined || epoch > floor) return epoch
+    // The store chooses epochs itself, and each takeover raises them.
+    from = yield* store.read(name)
+    if (from?.holder !== holder) return undefined
+  }
+})
 
 const hasNoClaim = ({ pending }: ContenderState): boolean => pending?.call._tag !== "TakeOver"
 

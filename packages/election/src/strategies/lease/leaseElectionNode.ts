@@ -73,15 +73,20 @@ export const makeLeaseElectionNode = Effect.fnUntraced(function* (
   yield* reporter.start
   const leadershipOf = makeLeadershipReader()
   const leadership = Effect.map(nowMillis, (millis) => leadershipOf(knownLeader(state, millis)))
-  const wait = Effect.gen(function* () {
-    const terms = yield* claimTerms(timing, coverOf(state).cover, nowMillis)
-    const storeMillis = yield* storeWait(store, name, terms)
-    return leaseWait(state, yield* nowMillis, storeMillis)
-  })
+  const waitBeside = (storeMillis: number) => Effect.map(nowMillis, (now) => leaseWait(state, now, storeMillis))
+  const wait = Effect.suspend(() =>
+    store.waitMillis === undefined
+      ? waitBeside(0)
+      : claimTerms(timing, coverOf(state).cover, nowMillis).pipe(
+          Effect.flatMap((terms) => storeWait(store, name, terms)),
+          Effect.flatMap(waitBeside)
+        )
+  )
   const logWait = makeWaitLog(name, timing)
   if (timing.outageMillis !== undefined && mayLoseWrites === true) yield* warnOfLostWrites(system)
   const holders = yield* makeHolderWatch((dead, death) => apply({ _tag: "Died", holder: dead, death }))
   const probation = makeProbation(proof)
+  let wasReachable: boolean | undefined
 
   const driver = yield* driveCore<BareEvent, ContenderEffect>({
     nowMillis,
@@ -103,7 +108,8 @@ export const makeLeaseElectionNode = Effect.fnUntraced(function* (
     settled: Effect.gen(function* () {
       yield* owner.announce(yield* leadership)
       yield* owner.announceConfirmed(leadershipOf(confirmedLeader(state, yield* nowMillis)))
-      yield* reporter.set("quorum", state.reachable ? 1 : 0)
+      if (state.reachable !== wasReachable) yield* reporter.set("quorum", state.reachable ? 1 : 0)
+      wasReachable = state.reachable
       yield* logWait(yield* wait)
       const seen = state.sighting?.lease?.holder
       yield* holders.watch(seen === holder ? undefined : seen)
@@ -212,14 +218,18 @@ const makeCaller = Effect.fnUntraced(function* ({ holder, name, proof, timing }:
     }
   }
 
-  const release = Effect.fnUntraced(function* ({ epoch, of }: Extract<LeaseCall, { readonly _tag: "Release" }>) {
-    // A store that waits for a forgotten holder may show a dead one that had a successor.
-    if (of !== undefined && (yield* storeWait(store, name, { ttlMillis: timing.ttlMillis })) > 0) return false
-    return yield* store.release(name, { holder: of ?? holder, epoch })
-  })
+  const release = ({ epoch, of }: Extract<LeaseCall, { readonly _tag: "Release" }>) =>
+    of === undefined
+      ? store.release(name, { holder, epoch })
+      : // A store that waits for a forgotten holder may show a dead one that had a successor.
+        Effect.flatMap(storeWait(store, name, { ttlMillis: timing.ttlMillis }), (waitMillis) =>
+          waitMillis > 0 ? Effect.succeed(false) : store.release(name, { holder: of, epoch })
+        )
 
-  const renewProof = (call: LeaseCall, { _tag }: LeaseAnswer) =>
-    Effect.sync(() => (_tag === "Taken" || (_tag === "Done" && call._tag === "Renew")) && proof?.renew())
+  const answered = (call: LeaseCall, answer: LeaseAnswer) => {
+    if (answer._tag === "Taken" || (answer._tag === "Done" && call._tag === "Renew")) proof?.renew()
+    return reportStore.answered(answer)
+  }
 
   const failed = (call: LeaseCall, reason: LeaseStoreError["reason"]) =>
     Effect.fail(new LeaseStoreError({ store: store.system, operation: operations[call._tag], reason }))
@@ -242,8 +252,7 @@ const makeCaller = Effect.fnUntraced(function* ({ holder, name, proof, timing }:
         )
       ),
       leaseElectionLoop.iteration,
-      Effect.tap((answer) => renewProof(call, answer)),
-      Effect.tap(reportStore.answered),
+      Effect.tap((answer) => answered(call, answer)),
       Effect.catchTag("LeaseStoreError", (error) =>
         Effect.as(reportStore.failed(error), {
           _tag: "Unknown",

@@ -23,7 +23,7 @@ import type { EarlierGrants, RunningGrants } from "../../leadership/LeaderLease.
 import { makeLeadershipNews } from "../../leadership/leadershipNews.ts"
 import { preferWorkers } from "../../leadership/preferWorkers.ts"
 import { stepDownAtClose, mustLead, uninterrupted } from "../../leadership/resign.ts"
-import { makeLeaderWork } from "../../leadership/whileLeader.ts"
+import { leaderWorkOn } from "../../leadership/whileLeader.ts"
 import { voteOrFollow } from "../followed/voteOrFollow.ts"
 import { areHoldersStored, earlierHolders } from "./core/holderRecord.ts"
 import { transferRefusal } from "./core/leasedQuorumHindrance.ts"
@@ -81,7 +81,9 @@ const handlersOf = (node: Node, isClosing: () => boolean): LeaseHandlers => ({
   get config() {
     return node.config()
   },
-  onConfig: (from, config) => node.offer({ _tag: "ConfigHeard", from, config }),
+  // It comes with every beat and every reply.
+  onConfig: (from, config) =>
+    Effect.suspend(() => (node.isOldNews(config) ? Effect.void : node.offer({ _tag: "ConfigHeard", from, config }))),
   onDeath: (proof) => node.offer({ _tag: "Died", proof })
 })
 
@@ -145,8 +147,8 @@ const vote = Effect.fnUntraced(function* (options: typeof LeasedQuorumOptions.Ty
   const { self } = transport
   // Outlives the handover at the end, which needs the node to go on renewing.
   const scope = yield* Scope.fork(yield* Effect.scope)
-  const { announce, changes, until } = yield* makeLeadershipNews
-  const work = yield* makeLeaderWork(self, changes, {
+  const { announce, changes, first, until } = yield* makeLeadershipNews
+  const work = leaderWorkOn(self, first, {
     remaining: (term): Effect.Effect<Duration.Duration> =>
       Effect.map(node.query(leaseLeftMillis(term)), Duration.millis),
     termIsFencingToken: true,

@@ -95,6 +95,7 @@ export const makeLeasedQuorumNode = Effect.fnUntraced(function* (timing: LeasedQ
   let state = first
   yield* Effect.addFinalizer(() => recordRelease(store, state))
   let restEndMillis = -Infinity
+  let afterEvent: (() => void) | undefined
   let won: { readonly epoch: number; readonly voters: ListedVoters } | undefined
   const leadershipOf = makeLeadershipReader()
   const leadership = Effect.map(nowMillis, (millis) => leadershipOf(knownLeader(state, millis)))
@@ -115,6 +116,7 @@ export const makeLeasedQuorumNode = Effect.fnUntraced(function* (timing: LeasedQ
       if (effect._tag === "Lead")
         won = { epoch: effect.epoch, voters: { version: state.listVersion, ids: state.members } }
     restEndMillis = restsUntilMillis(state, nowMillis)
+    afterEvent?.()
     return effects
   })
 
@@ -149,7 +151,12 @@ export const makeLeasedQuorumNode = Effect.fnUntraced(function* (timing: LeasedQ
     until: (isMet: (state: LeasedQuorumState) => boolean) => driver.until(() => isMet(state)),
     poll: apply({ _tag: "Poll" }),
     restsUntilMillis: () => restEndMillis,
+    isHolder: () => state.role._tag === "Holder",
+    afterEvents: (listener: (() => void) | undefined): void => void (afterEvent = listener),
     config: () => state.config,
+    /** Whether a node with this config tells nothing new: it agrees, and no node was known to differ. */
+    isOldNews: (config: string) =>
+      config === state.config && state.others.size + state.clashing.length + state.claims.length === 0,
     /** The list under which this node won the epoch, if that is its latest. */
     votersOf: (epoch: number) => (won?.epoch === epoch ? won.voters : undefined),
     /** Answers a question about the state of this moment. */

@@ -32,6 +32,7 @@ export const scheduledRun = Effect.fnUntraced(function* (name: string, period: D
       const result = yield* runTick({
         tick,
         lease,
+        election: yield* Election,
         run: Effect.map(command, (end) => ({ ...end, ...endingOf(end) }))
       })
       if (result._tag === "Ran") return result.ending.code
