@@ -11,6 +11,7 @@ import { builtIns } from "../../src/cli/options.ts"
 import { commandLine } from "../../src/commandLine/commandLine.ts"
 import { ApiServer, defineFeature, makeAgent, Status } from "../../src/compose.ts"
 import { featureOfCommand } from "../../src/core/missingCommands.ts"
+import { builtInCommands } from "../../src/core/programName.ts"
 import { sentenceOf } from "../../src/core/sentencesOf.ts"
 import { builtInFeatures } from "../../src/features/builtIn.ts"
 import { allRules } from "../../src/features/check/explain/runExplain.ts"
@@ -115,6 +116,14 @@ it("knows which feature adds each command", () => {
   const optional = all.flatMap(added).filter((name) => specOf(commandLine([]), name.split(" ")) === undefined)
   assert.sameMembers([...featureOfCommand.keys()], [...new Set(optional)])
   for (const [command, feature] of featureOfCommand) assert.include(only(feature).flatMap(added), command)
+})
+
+it("knows every command before which a custom agent puts its own name", () => {
+  const names = commandLine(all).subcommands.flatMap(({ commands }) => commands.map(({ name }) => name))
+  assert.includeMembers(
+    [...builtInCommands],
+    names.filter((name) => name !== "dev")
+  )
 })
 
 describe.each(Object.entries(programs))("a program with %s", (_, features) => {
