@@ -7,9 +7,9 @@ export default {
         "examples/*.ts",
         "examples/kv/{node,agent,kv.test}.ts",
         "examples/bank/{main,agent}.ts",
-        "examples/{auction,webhooks}/main.ts"
+        "examples/{auction,backups,webhooks}/main.ts"
       ],
-      project: ["*.ts", "examples/*.ts", "examples/{kv,bank,auction}/*.ts"],
+      project: ["*.ts", "examples/*.ts", "examples/{kv,bank,auction,backups}/*.ts"],
       ignoreDependencies: ["@effect/language-service", "@effect/platform-node", "etcd3"],
       ignoreBinaries: ["etcd"]
     },

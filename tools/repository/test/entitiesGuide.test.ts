@@ -5,6 +5,11 @@ import { read } from "../src/Sources.ts"
 const testOf = (example: string) => `packages/rebalancer/test/examples/${example}.long.test.ts`
 
 const guides = {
+  "docs/developers/custom-agent.md": [
+    "examples/backups/agent.ts",
+    "examples/backups/main.ts",
+    "packages/node-agent/test/examples/backups.long.test.ts"
+  ],
   "docs/developers/entities.md": ["examples/webhooks/service.ts", testOf("webhooks"), "examples/webhooks/main.ts"],
   "docs/developers/own-tables.md": [
     "examples/bank/Ledger.ts",

@@ -1,3 +1,4 @@
+// @effect-diagnostics effectFnImplicitAny:off missingEffectContext:off missingEffectError:off missingLayerContext:off
 import { readFile } from "node:fs/promises"
 
 import { Membership } from "@coterie/membership"
