@@ -1,13 +1,14 @@
 /**
  * The `coterie` program as one bundle, split where it imports on demand: a command loads only what it runs.
  *
- * The library beside it in dist/ comes from tsc; this replaces tsc's dist/bin.js.
+ * The library beside it in dist/ comes from `tools/repository/src/emitLibrary.ts`.
  */
 import { execFileSync } from "node:child_process"
 import { cpSync, globSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { createRequire } from "node:module"
 import { basename, dirname, join } from "node:path"
 import { pathToFileURL } from "node:url"
+import { constants, zstdCompressSync } from "node:zlib"
 
 import { build, defineConfig, type InputOptions, type OutputOptions, type Plugin } from "rolldown"
 
@@ -77,8 +78,14 @@ const sources = {
   resolve: { conditionNames: ["@coterie/source", "node", "default"] }
 } satisfies InputOptions
 
-/** The files of PGlite that the SQL console runs: 17 MB of its 27. */
-const pgliteFiles = ["index.js", "chunk-*.js", "*.wasm", "pglite.data", "file_fdw.tar.gz", "../LICENSE"]
+/** The small files of PGlite that the SQL console runs. */
+const pgliteFiles = ["index.js", "chunk-*.js", "initdb.wasm", "file_fdw.tar.gz", "../LICENSE"]
+
+/** Its two large files have 16 MB, and under a third of that when compressed. */
+const pgliteImages = ["pglite.wasm", "pglite.data"]
+
+/** Higher levels save little, and add seconds to each build and to each run of the tests. */
+const zstd = { params: { [constants.ZSTD_c_compressionLevel]: 9 } }
 
 /** Puts the console's child process and PGlite beside the chunks, where `features/sql/engine/Engine.ts` looks for them. */
 const sqlEngine: Plugin = {
@@ -94,6 +101,8 @@ const sqlEngine: Plugin = {
     notices.include(cwd)
     for (const file of globSync(pgliteFiles, { cwd }))
       cpSync(join(cwd, file), join(dir, "program/pglite", basename(file)))
+    for (const file of pgliteImages)
+      writeFileSync(join(dir, "program/pglite", `${file}.zst`), zstdCompressSync(readFileSync(join(cwd, file)), zstd))
   }
 }
 

@@ -1,9 +1,11 @@
 /** How a user's command asks the agent. */
-import { Effect } from "effect"
+import { Effect, Layer } from "effect"
 import type { HttpApiGroup } from "effect/http-api"
 
 import { ask } from "./askAgent.ts"
-import { httpClient } from "./httpClient.ts"
+
+/** Loaded on use: a custom agent imports this file for every command, and for `--help`. */
+const httpClient = Layer.unwrap(Effect.promise(async () => (await import("./httpClient.ts")).httpClient))
 
 /**
  * Asks the agent that `--endpoint` names, with the caller's token and `--timeout`. A failure ends the command with a

@@ -33,8 +33,8 @@ export interface Engine {
  * The directory of PGlite's files. The build puts them beside the bundled program, for the library too; the sources use
  * the package.
  */
-export const pgliteFolder = (): string =>
-  ["pglite", "../../../program/pglite"]
+const pgliteFolder = (): string =>
+  ["pglite", "../program/pglite"]
     .map((copy) => join(import.meta.dirname, copy))
     .find((copy) => existsSync(join(copy, "index.js"))) ??
   // An import of `createRequire` would clash with the usual banner of esbuild.
@@ -45,9 +45,16 @@ export const pgliteFolder = (): string =>
       .resolve("@electric-sql/pglite")
   )
 
+/** PGlite's two large files. The build's copies are compressed. */
+export const pgliteImages = (): EngineOptions["images"] => {
+  const folder = pgliteFolder()
+  const suffix = existsSync(join(folder, "pglite.wasm.zst")) ? ".zst" : ""
+  return { wasm: join(folder, `pglite.wasm${suffix}`), data: join(folder, `pglite.data${suffix}`) }
+}
+
 /** Starts a process, and kills it when the scope closes. */
 export const spawnEngine = Effect.fnUntraced(function* (
-  options: Omit<EngineOptions, "pgliteFolder">
+  options: Omit<EngineOptions, "images" | "pgliteFolder">
 ): Effect.fn.Return<Engine, never, Scope.Scope> {
   const script = join(import.meta.dirname, `engineProcess${extname(import.meta.filename)}`)
   const folder = pgliteFolder()
@@ -59,7 +66,8 @@ export const spawnEngine = Effect.fnUntraced(function* (
     `--allow-fs-read=${script}`,
     `--allow-fs-read=${folder}`
   ]
-  const { args, executable } = nodeCommand(script, [JSON.stringify({ ...options, pgliteFolder: folder })], flags)
+  const allOptions: EngineOptions = { ...options, pgliteFolder: folder, images: pgliteImages() }
+  const { args, executable } = nodeCommand(script, [JSON.stringify(allOptions)], flags)
   const child = yield* Effect.acquireRelease(
     // The environment stays here, because it may hold the token. So does the current directory: if that is gone, no thread can start.
     Effect.sync(() => spawn(executable, args, { env: {}, cwd: "/" })),

@@ -6,16 +6,19 @@
  * writes block, because PostgreSQL asks the console in the middle of a query. `Engine.ts` is the other end, and
  * explains the types of message.
  */
-import { readSync, writeSync } from "node:fs"
+import fs, { readSync, writeSync } from "node:fs"
 import { join } from "node:path"
 import { pathToFileURL } from "node:url"
 import { createContext, Script } from "node:vm"
+import { zstdDecompressSync } from "node:zlib"
 
 import type * as Pglite from "@electric-sql/pglite"
 
 /** What the console says on the command line, as JSON. */
 export interface EngineOptions {
   readonly pgliteFolder: string
+  /** The paths of PostgreSQL's code and of its files. A name that ends in `.zst` is that of a compressed copy. */
+  readonly images: { readonly wasm: string; readonly data: string }
   readonly tables: ReadonlyArray<string>
   /** Settings of PostgreSQL, as `name=value`. */
   readonly settings: ReadonlyArray<string>
@@ -158,6 +161,12 @@ const serve = async (database: Pglite.PGlite, { orphanMillis, tables }: EngineOp
   }
 }
 
+const readImage = (file: string): Buffer<ArrayBuffer> => {
+  // The single executable replaces this method of `fs`.
+  const bytes = fs.readFileSync(file)
+  return file.endsWith(".zst") ? zstdDecompressSync(bytes) : bytes
+}
+
 const main = async (): Promise<void> => {
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the console of the same build wrote it
   const options = JSON.parse(process.argv[2] ?? "") as EngineOptions
@@ -165,6 +174,8 @@ const main = async (): Promise<void> => {
   // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the package, or the build's copy of it
   const { PGlite } = (await import(fileOf("index.js").href)) as typeof Pglite
   const common = {
+    pgliteWasmModule: await WebAssembly.compile(readImage(options.images.wasm)),
+    fsBundle: new Blob([readImage(options.images.data)]),
     extensions: { file_fdw: fileOf("file_fdw.tar.gz") },
     startParams: [...PGlite.defaultStartParams, ...options.settings.flatMap((setting) => ["-c", setting])]
   }

@@ -17,7 +17,7 @@ import { int32 } from "../core/framing.ts"
 import { levelSetting } from "../core/rewrite.ts"
 import { setupSql, type TableShape } from "../core/setupSql.ts"
 import type { SqlError } from "../SqlError.ts"
-import { type Engine, pgliteFolder, spawnEngine } from "./Engine.ts"
+import { type Engine, pgliteImages, spawnEngine } from "./Engine.ts"
 
 /** The strictest level at which no built-in table has to wait. */
 const levelDefault = "bounded_staleness:3"
@@ -53,7 +53,7 @@ export const engineStarter = Effect.fnUntraced(function* (
 
 /** Named after all that the snapshot depends on. */
 const cacheFile = (setup: Buffer): string => {
-  const build = ["pglite.wasm", "pglite.data"].map((name) => statSync(join(pgliteFolder(), name)).size)
+  const build = Object.values(pgliteImages()).map((file) => statSync(file).size)
   const hash = createHash("sha256").update(build.join()).update(setup).digest("hex").slice(0, 16)
   const folder = environment["XDG_CACHE_HOME"] ?? ""
   return join(folder === "" ? join(homedir(), ".cache") : folder, "coterie", `sql-${hash}`)
