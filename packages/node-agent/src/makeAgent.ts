@@ -6,9 +6,9 @@ import { AgentFailed } from "./AgentFailed.ts"
 import type { ApiServer } from "./api/ApiServer.ts"
 import { commandLine, type Program } from "./commandLine/commandLine.ts"
 import { runMain } from "./commandLine/runMain.ts"
+import { configFromCode } from "./config/configFromCode.ts"
 import type { ConfigInvalid } from "./config/ConfigInvalid.ts"
-import { findUnreadSecret } from "./config/files/namedFiles.ts"
-import { configFromCode, type ConfigSources, type LoadedConfig, readConfig } from "./config/loadConfig.ts"
+import type { ConfigSources, LoadedConfig } from "./config/loadConfig.ts"
 import type { RuntimeConfig } from "./config/runtimeConfig.ts"
 import type { ConfigInput } from "./config/sources/configInput.ts"
 import type { Feature, Runtime, TypesOf } from "./Feature.ts"
@@ -78,18 +78,24 @@ export function makeAgent(features: ReadonlyArray<Feature>): object {
   return {
     features,
     configFrom: (input: object) => configFromCode(schema, input),
-    loadConfig: (sources: ConfigSources) => readConfig(schema, sources),
+    loadConfig: (sources: ConfigSources) =>
+      Effect.flatMap(
+        Effect.promise(() => import("./config/loadConfig.ts")),
+        ({ readConfig }) => readConfig(schema, sources)
+      ),
     layer: (config: RuntimeConfig, parts: GivenTransports = {}) =>
       Layer.unwrap(
         Effect.gen(function* () {
           yield* refuseUnknown("the agent's layer", partNames, parts)
+          // Imported here, so that a command does not load the runtime.
+          const [{ findUnreadSecret }, { agentLayer }] = yield* Effect.promise(() =>
+            Promise.all([import("./config/files/namedFiles.ts"), import("./runtime/startAgent.ts")])
+          )
           const key = findUnreadSecret(schema, config)?.join(".")
           if (key !== undefined) {
             const secret = key.replace(/^.*\.|_file$/g, "")
             return yield* new AgentFailed({ key, detail: `is read by loadConfig only; give ${secret} in code` })
           }
-          // Imported here, so that a command does not load the runtime.
-          const { agentLayer } = yield* Effect.promise(() => import("./runtime/startAgent.ts"))
           return agentLayer(features, config, parts)
         })
       ),

@@ -2,7 +2,8 @@
 import type { Effect, FileSystem } from "effect"
 
 import type { ConfigInvalid } from "../src/config/ConfigInvalid.ts"
-import { configFromCode, type ConfigSources, type LoadedConfig, readConfig } from "../src/config/loadConfig.ts"
+import { configFromCode } from "../src/config/configFromCode.ts"
+import { type ConfigSources, type LoadedConfig, readConfig } from "../src/config/loadConfig.ts"
 import type { ConfigInput } from "../src/config/sources/configInput.ts"
 import { builtInFeatures } from "../src/features/builtIn.ts"
 import { type ConfigSchema, configSchema } from "../src/runtime/configSchema.ts"

@@ -11,10 +11,9 @@ import { ConfigInvalid, invalid } from "./ConfigInvalid.ts"
 import { fillRequiredSecrets, readNamedFiles } from "./files/namedFiles.ts"
 import { readBounded } from "./files/readBounded.ts"
 import type { RuntimeConfig } from "./runtimeConfig.ts"
-import { asWritten } from "./sources/configInput.ts"
 import { decodeConfig } from "./sources/decodeConfig.ts"
 import { overrideFromEnvironment } from "./sources/environment.ts"
-import type { ConfigProblem, Origin, SourceTree } from "./sources/SourceTree.ts"
+import { type ConfigProblem, emptyTree, type Origin } from "./sources/SourceTree.ts"
 import { readYaml } from "./sources/yamlDocument.ts"
 
 const fileBytesMax = 256 * 1024
@@ -62,22 +61,12 @@ const decodeWithSecrets = <Config>(schema: Schema.Codec<Config, unknown>, tree: 
     : Effect.map(fillRequiredSecrets(schema, tree, folder), () => decodeConfig(schema, tree))
 }
 
-export const configFromCode = <Config>(
-  schema: Schema.Codec<Config, unknown>,
-  input: object
-): Effect.Effect<Config, ConfigInvalid> =>
-  Effect.fromResult(decodeConfig(schema, { ...emptyTree(), value: asWritten(schema, input) })).pipe(
-    Effect.catch(invalid)
-  )
-
 /** Comes first where even the one key that is required is missing: the file was forgotten. */
 const noFile: ConfigProblem = {
   origin: undefined,
   path: [],
   message: "no configuration file was read; name one with -c FILE"
 }
-
-const emptyTree = (): SourceTree => ({ value: {}, keys: new Map(), origins: new Map() })
 
 const readFile = Effect.fnUntraced(function* (schema: Schema.Top, file: string) {
   const text = yield* readBounded(file, fileBytesMax).pipe(

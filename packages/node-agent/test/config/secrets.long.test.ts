@@ -7,7 +7,8 @@ import { defineFeature, FilePath, makeAgent, optional, required, Secret, withDef
 import { secretFileNotices } from "../../src/config/checks/secretFileNotices.ts"
 import { describeConfig } from "../../src/config/describeConfig.ts"
 import { jsonSchemaText } from "../../src/config/jsonSchema.ts"
-import { configFromCode, readConfig } from "../../src/config/loadConfig.ts"
+import { configFromCode } from "../../src/config/configFromCode.ts"
+import { readConfig } from "../../src/config/loadConfig.ts"
 import { configSchema } from "../../src/runtime/configSchema.ts"
 import { changesBetween, settingsOf } from "../../src/runtime/reload/settings.ts"
 

@@ -2,7 +2,7 @@
 import { expect, it } from "@effect/vitest"
 import { Effect, Schema, SchemaAST } from "effect"
 
-import { configFromCode } from "../../src/config/loadConfig.ts"
+import { configFromCode } from "../../src/config/configFromCode.ts"
 import { bundledFeatures as features } from "../../src/features/bundled.ts"
 import { configSchema } from "../../src/runtime/configSchema.ts"
 import { reloadableKeys } from "../../src/runtime/reload/makeReloader.ts"

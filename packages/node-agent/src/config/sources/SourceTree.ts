@@ -51,3 +51,5 @@ export const valueAt = (value: unknown, path: Path): unknown =>
     (inner, segment) => (typeof inner === "object" && inner !== null ? Reflect.get(inner, segment) : undefined),
     value
   )
+
+export const emptyTree = (): SourceTree => ({ value: {}, keys: new Map(), origins: new Map() })

@@ -25,7 +25,7 @@ const loneCluster = Effect.gen(function* () {
     Promise.all([
       import("../../runtime/cluster/startCluster.ts"),
       import("../../runtime/configSchema.ts"),
-      import("../../config/loadConfig.ts")
+      import("../../config/configFromCode.ts")
     ])
   )
   const input = {

@@ -5,7 +5,7 @@ import { isWildcard } from "@coterie/membership/internal/hostPort"
 import { Effect, Predicate, type Schema } from "effect"
 
 import { type CliFailure, usageError } from "../../cli/exit.ts"
-import { configFromCode } from "../../config/loadConfig.ts"
+import { configFromCode } from "../../config/configFromCode.ts"
 import { bare } from "./findMembers.ts"
 
 export const usage = (detail: string): CliFailure => usageError(`${detail}; no file was written`)
