@@ -81,4 +81,5 @@ export {
   type SwimTransportHandler
 } from "./swim/SwimTransport.ts"
 export { GenerationFileFailed } from "./swim/generationFile.ts"
-export { KeyInvalid, KeyIsPrimary, type Keyring, KeyringFull, KeyUnknown, swimKeysMax } from "./keyring/Keyring.ts"
+export { KeyInvalid, KeyIsPrimary, type Keyring, KeyringFull, KeyUnknown } from "./keyring/Keyring.ts"
+export { swimKeysMax } from "./members/core/clusterLimits.ts"

@@ -1,8 +1,8 @@
 /** The configuration of an agent with all built-in features. */
 import type { Effect, FileSystem } from "effect"
 
-import type { ConfigInvalid } from "../src/config/ConfigInvalid.ts"
 import { configFromCode } from "../src/config/configFromCode.ts"
+import type { ConfigInvalid } from "../src/config/ConfigInvalid.ts"
 import { type ConfigSources, type LoadedConfig, readConfig } from "../src/config/loadConfig.ts"
 import type { ConfigInput } from "../src/config/sources/configInput.ts"
 import { builtInFeatures } from "../src/features/builtIn.ts"

@@ -1,4 +1,4 @@
-/** Writes the JavaScript of the library in the current folder to its `dist`. */
+/** Writes the JavaScript of the package in the current folder to its `dist`. */
 import { basename, resolve } from "node:path"
 
 import { emitLibrary } from "./emitLibrary.ts"

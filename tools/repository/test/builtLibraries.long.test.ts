@@ -1,6 +1,6 @@
 /**
- * The libraries as the build emits them, installed in a folder of their own. Modules are counted, because time depends
- * on the machine.
+ * The packages as the build emits them, without the program `coterie`, installed in a folder of their own. Modules are
+ * counted, because time depends on the machine.
  */
 import { copyFileSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs"
 import { SourceMap } from "node:module"
@@ -15,6 +15,7 @@ import { run } from "../src/UserFolder.ts"
 import { listModules } from "../src/withDaemon.ts"
 
 const libraries = ["membership", "election", "locality", "rebalancer"]
+const packages = [...libraries, "node-agent"]
 const entries = libraries.flatMap((name) => Array.from(entryPoints(`packages/${name}`)))
 const paths = entries.map(([path]) => path)
 
@@ -23,7 +24,7 @@ mkdirSync(join(root, ".cache"), { recursive: true })
 const folder = mkdtempSync(join(root, ".cache/built-"))
 
 beforeAll(async () => {
-  for (const name of libraries) {
+  for (const name of packages) {
     const installed = join(folder, "node_modules/@coterie", name)
     await emitLibrary(`packages/${name}`, join(installed, "dist"))
     copyFileSync(join(root, "packages", name, "package.json"), join(installed, "package.json"))
@@ -36,6 +37,9 @@ const printedBy = (program, flags = []) =>
 
 const builtFiles = (pattern) =>
   globSync(`node_modules/@coterie/*/dist/**/${pattern}`, { cwd: folder }).map((file) => join(folder, file))
+
+const filesWith = (name, text) =>
+  builtFiles("*.js").filter((file) => file.includes(`/@coterie/${name}/`) && readFileSync(file, "utf8").includes(text))
 
 it.each([
   ["@coterie/membership/joinCluster", 250],
@@ -100,10 +104,43 @@ it("a source map leads to the right line below rewritten imports", () => {
 })
 
 it("the code that starts the planner's thread lies beside its worker", () => {
-  const starting = builtFiles("*.js").filter((file) => readFileSync(file, "utf8").includes("new Worker("))
+  const starting = filesWith("rebalancer", "new Worker(")
   assert.deepStrictEqual(starting.map(dirname), builtFiles("plannerWorker.js").map(dirname))
 })
 
-it.each(libraries)("a type check of %s writes no JavaScript over the build's", (name) => {
+it("compose loads no feature, no barrel and no library but Effect, and at most 110 modules besides Effect's", () => {
+  const loaded = printedBy(
+    `import "@coterie/node-agent/compose"; console.log(process.moduleLoadList.join("\\n"))`,
+    listModules
+  )
+  const files = loaded.match(/^file:.*\/node_modules\/(?!effect\/).*/gm)
+  const features = filesWith("node-agent", "// src/features/")
+  assert.isNotEmpty(features)
+  assert.deepStrictEqual(
+    features.filter((file) => loaded.includes(file)),
+    []
+  )
+  assert.isNull(loaded.match(/.*((effect|@coterie).*\/index\.js$|undici|NodeHttp).*/gm))
+  assert.deepStrictEqual(
+    files.filter((url) => !/\/(@coterie\/(membership|election|node-agent)|@effect)\//.test(url)),
+    []
+  )
+  assert.isAtMost(files.length, 110)
+})
+
+it.each(["watchdog", "forwarderProcess", "engineProcess"])("the code that starts %s lies beside it", (script) => {
+  assert.lengthOf(builtFiles(`${script}.js`), 1)
+  assert.deepStrictEqual(
+    filesWith("node-agent", `\`${script}\${`).map(dirname),
+    builtFiles(`${script}.js`).map(dirname)
+  )
+})
+
+it("the library that signs certificates gets its polyfill", () => {
+  const [file] = filesWith("node-agent", '"@peculiar/x509"')
+  assert.strictEqual(printedBy(`await import(${JSON.stringify(file)}); console.log("loaded")`), "loaded\n")
+})
+
+it.each(packages)("a type check of %s writes no JavaScript over the build's", (name) => {
   assert.isTrue(JSON.parse(read(`packages/${name}/tsconfig.src.json`)).compilerOptions.emitDeclarationOnly)
 })

@@ -8,6 +8,8 @@ import { createHash } from "node:crypto"
 
 import { Effect, Redacted, Schema } from "effect"
 
+import { swimKeysMax } from "../members/core/clusterLimits.ts"
+
 /** The text is not a valid key; nothing was changed. */
 export class KeyInvalid extends Schema.TaggedError<KeyInvalid>()("KeyInvalid", {
   /** Which of the keys that were given, counted from 0. */
@@ -74,8 +76,6 @@ export interface SealingKeyring extends Keyring {
   readonly find: (keyId: number) => SwimKey | undefined
 }
 
-/** Maximum number of keys in a ring. */
-export const swimKeysMax = 16
 const keyBytes = 32
 
 /** A ring of keys in base64 of 32 bytes each, the first of which is the primary. */

@@ -4,9 +4,9 @@ import { readFile } from "node:fs/promises"
 
 import { Effect, Redacted, Schema } from "effect"
 
+import { swimKeysMax } from "../members/core/clusterLimits.ts"
 import { replaceFile } from "../platform/replaceFile.ts"
 import { type NamedKey, ringAtStart } from "./core/keptRing.ts"
-import { swimKeysMax } from "./Keyring.ts"
 
 /** The ring on disk cannot be used; nothing was started. */
 export class KeyringFileFailed extends Schema.TaggedError<KeyringFileFailed>()("KeyringFileFailed", {

@@ -5,9 +5,9 @@ import { Effect, FileSystem, Layer, Redacted, Schema, SchemaGetter } from "effec
 
 import { defineFeature, FilePath, makeAgent, optional, required, Secret, withDefault } from "../../src/compose.ts"
 import { secretFileNotices } from "../../src/config/checks/secretFileNotices.ts"
+import { configFromCode } from "../../src/config/configFromCode.ts"
 import { describeConfig } from "../../src/config/describeConfig.ts"
 import { jsonSchemaText } from "../../src/config/jsonSchema.ts"
-import { configFromCode } from "../../src/config/configFromCode.ts"
 import { readConfig } from "../../src/config/loadConfig.ts"
 import { configSchema } from "../../src/runtime/configSchema.ts"
 import { changesBetween, settingsOf } from "../../src/runtime/reload/settings.ts"

@@ -19,7 +19,7 @@ const concepts = {
     Heartbeats: /^heartbeat/i,
     "Calls between members": /^calls\/|^Reachability/,
     Documents: /^document\//,
-    Keys: /^keyring\//,
+    Keys: /^keyring\/|^members\/core\/clusterLimits/,
     Transports: /^transport\//,
     "Options, clocks and metrics": /^platform\//,
     Testing: /^testing\//

@@ -14,3 +14,6 @@ export const seedsMax = 16
 
 /** Most labels of a member. */
 export const labelsMax = 32
+
+/** Maximum number of keys in a ring. */
+export const swimKeysMax = 16

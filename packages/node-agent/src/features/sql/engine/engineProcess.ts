@@ -161,6 +161,9 @@ const serve = async (database: Pglite.PGlite, { orphanMillis, tables }: EngineOp
   }
 }
 
+/** Only the types of browsers declare it. */
+declare const WebAssembly: { compile(bytes: Uint8Array): Promise<object> }
+
 const readImage = (file: string): Buffer<ArrayBuffer> => {
   // The single executable replaces this method of `fs`.
   const bytes = fs.readFileSync(file)
