@@ -26,7 +26,7 @@
  * to moves that each help, or to a sequence that fits into one plan (`repair/repack.ts`).
  */
 import { balance } from "./balance/balance.ts"
-import { evenCounts, isCounted } from "./balance/evenCounts.ts"
+import { evenCounts, isCounted, mixTargets } from "./balance/evenCounts.ts"
 import { isCoarse } from "./balance/moveLess.ts"
 import { imbalanceIn, rounding } from "./balance/progress.ts"
 import { isOutOfBalance } from "./balance/trigger.ts"
@@ -149,6 +149,7 @@ const searchFor = ({ prefersRuns }: ClusterSnapshot, hasCounts: boolean): typeof
 const searchCounts = (search: Search): Outcome => {
   const mended = repair(search)
   evenCounts(search)
+  mixTargets(search)
   return { mended, wasHot: true }
 }
 

@@ -49,3 +49,21 @@ it("the seed chooses among equally full givers", () => {
   const givers = Array.from({ length: 20 }, (_, seed) => planShards(snapshot, { seed }).moves[0].from)
   assert.isAbove(new Set(givers).size, 3)
 })
+
+it.each([
+  { before: [7, 7, 7], added: [2, 2, 2], maxMoves: 200 },
+  { before: [7, 7.01, 7.02], added: [2, 2.01, 2.02], maxMoves: 200 },
+  { before: [4, 4], added: [1, 1], maxMoves: 4 }
+])("a node that has joined $before with others is drained with few extra copies", ({ added, before, maxMoves }) => {
+  const nodes = [...before, ...added].map((cores, index) => ({ id: `n${index}`, capacity: [cores] }))
+  const shards = Array.from({ length: 256 }, (_, shard) => ({
+    replicas: before.map((_, copy) => `n${(shard + copy) % before.length}`),
+    wanted: before.length,
+    load: [1]
+  }))
+  const { cluster } = followPlans({ dimensions: ["replicas"], nodes, shards }, { maxMoves })
+  const drained = { ...nodes.at(-1), condition: "draining" }
+  const { moves } = planShards(makeSnapshot({ ...cluster, nodes: nodes.with(-1, drained) }), { maxMoves: Infinity })
+  const copies = moves.filter(({ kind }) => kind === "replica")
+  assert.isAtMost(copies.length, 1.2 * copies.filter(({ from }) => from === drained.id).length)
+})

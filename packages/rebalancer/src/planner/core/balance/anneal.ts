@@ -63,23 +63,26 @@ export function* anneal(search: Search, range: Range, tries: number): Generator<
   const rows = movableRows(search.layout)
   const trial = makeTrial(search.layout, range)
   const { faults, home } = trial
-  const pick = (from: Int32Array): number => from[randomBelow(search, from.length)]!
   let least = trial.cost() * (1 - savingMin)
   /** A step that helps mostly concerns a copy that has moved, or whose node has a fault. */
-  let likely = rows
-  for (let turn = 0; turn < tries && search.effort > 0; turn++) {
-    if (turn % triesPerRound === 0) {
+  const likely = rows.slice()
+  let likelyCount = 0
+  for (let turn = 0, nextRound = 0, nextPass = 0; turn < tries && search.effort > 0; turn++) {
+    if (turn === nextRound) {
+      nextRound += triesPerRound
       search.effort -= 4 * dimensions * triesPerRound
       trial.endRound()
     }
-    // A pass over all copies must not cost more than the tries since the last one.
-    if (turn % Math.max(triesPerRound, rows.length) === 0) {
-      likely = rows.filter((row) => home[row] !== start[row] || faults[home[row]!]! > 0)
-      if (likely.length === 0) return
+    if (turn === nextPass) {
+      // A pass over all copies must not cost more than the tries since the last one.
+      nextPass += Math.max(triesPerRound, rows.length)
+      likelyCount = 0
+      for (const row of rows) if (home[row] !== start[row] || faults[home[row]!]! > 0) likely[likelyCount++] = row
+      if (likelyCount === 0) return
     }
     const kind = randomBelow(search, 8)
-    const row = pick(kind % 2 === 0 ? likely : rows)
-    const back = kind < 6 ? pick(rows) : -1
+    const row = kind % 2 === 0 ? likely[randomBelow(search, likelyCount)]! : rows[randomBelow(search, rows.length)]!
+    const back = kind < 6 ? rows[randomBelow(search, rows.length)]! : -1
     const to = back < 0 ? randomBelow(search, nodes) : home[back]!
     // A cube has about the shape of the usual exponential, and gives the same bits on every machine.
     const chance = randomBelow(search, 1024) / 1024
@@ -97,6 +100,7 @@ const makeTrial = (found: Layout, { ceilings, floors }: Range) => {
   const layout = { ...copyOfLayout(found), rules: { ...rules, limits: undefined } }
   const { guests, home, load, perShare } = layout
   const { costs, meanShare } = costsOf(layout)
+  const shardOf = start.map((_, row) => Math.floor(row / copies))
   /** D: the load that the step under consideration shifts. */
   const shifted = new Float64Array(dimensions)
 
@@ -121,17 +125,20 @@ const makeTrial = (found: Layout, { ceilings, floors }: Range) => {
 
   const costOf = (row: number, from: number, to: number): number =>
     costs[row * nodes + to]! - costs[row * nodes + from]!
-  /** Adds a move or a handover to `shifted`, and returns what it adds to the cost. */
-  const consider = (row: number, to: number, sign: 1 | -1): number => {
-    const shard = Math.floor(row / copies)
+  const heirOn = (row: number, to: number): number => (copies === 1 ? -1 : copyOn(layout, row, to))
+  /** What a move, or a handover to `heir`, adds to the cost. */
+  const costOfStep = (row: number, to: number, heir: number): number =>
+    costOf(row, home[row]!, to) + (heir >= 0 ? costOf(heir, to, home[row]!) : 0)
+  /** Adds the step's load to `shifted`. Returns false if the step is of no use. */
+  const shift = (row: number, to: number, heir: number, sign: 1 | -1): boolean => {
+    const shard = shardOf[row]!
     const leads = row === shard * copies
-    const heir = copies === 1 ? -1 : copyOn(layout, row, to)
-    if (heir >= 0 && (!leads || rules.resting[shard] === 1)) return Infinity
+    if (heir >= 0 && (!leads || rules.resting[shard] === 1)) return false
     // Two copies that change places would only hand the lead over, which relieves no node unless leading costs more.
-    if (lead === follow && (heir >= 0 || (to !== start[row] && wasOn(layout, shard, to)))) return Infinity
+    if (lead === follow && (heir >= 0 || (to !== start[row] && wasOn(layout, shard, to)))) return false
     for (let d = 0, index = shard * dimensions; d < dimensions; d++, index++)
       shifted[d]! += sign * ((leads ? lead : follow)[index]! - (heir >= 0 ? follow[index]! : 0))
-    return costOf(row, home[row]!, to) + (heir >= 0 ? costOf(heir, to, home[row]!) : 0)
+    return true
   }
   const take = (row: number, to: number): boolean => {
     const isAllowed = mayStep(layout, row, to, false)
@@ -151,9 +158,14 @@ const makeTrial = (found: Layout, { ceilings, floors }: Range) => {
     /** Takes `row` to the node, and `back` from there unless it is -1, if that makes things at most `tolerance` worse. */
     tryStep: (row: number, to: number, back: number, tolerance: number): boolean => {
       const from = home[row]!
-      if (to === from || open[to] === 0 || Math.floor(row / copies) === Math.floor(back / copies)) return false
+      if (to === from || open[to] === 0 || (back >= 0 && shardOf[row] === shardOf[back])) return false
+      const heir = heirOn(row, to)
+      const backHeir = back < 0 ? -1 : heirOn(back, from)
+      const added = costOfStep(row, to, heir) + (back < 0 ? 0 : costOfStep(back, from, backHeir))
+      // Most steps cost too much even if they remove both nodes' faults.
+      if (added - (prices[from]! * faults[from]! + prices[to]! * faults[to]!) / meanShare > tolerance) return false
       for (let d = 0; d < dimensions; d++) shifted[d] = 0
-      const added = consider(row, to, 1) + (back < 0 ? 0 : consider(back, from, -1))
+      if (!shift(row, to, heir, 1) || (back >= 0 && !shift(back, from, backHeir, -1))) return false
       const here = faultAt(from, -1)
       const there = faultAt(to, 1)
       const fined = prices[from]! * (here - faults[from]!) + prices[to]! * (there - faults[to]!)

@@ -4,8 +4,9 @@
  * spread over many plans.
  */
 import { copiesAt, fullness, fullnessWith, type Layout, place } from "../model/layout.ts"
+import { wasOn } from "../model/penalty.ts"
 import { mayBalance } from "../model/rules.ts"
-import type { Search } from "../model/search.ts"
+import { randomBelow, type Search } from "../model/search.ts"
 import { scatterByRow, shuffledNodes } from "./ties.ts"
 
 /** Two nodes with equal counts are equally full, whatever the last bit of a division says. */
@@ -32,6 +33,34 @@ export const evenCounts = (search: Search): void => {
     const row = findCopyFor(search, taker, nodes, scatter)
     if (row < 0) filled[taker] = 1
     else place(layout, row, taker)
+  }
+}
+
+/**
+ * Lets the moves of `evenCounts` exchange their targets at random, which changes no node's count.
+ *
+ * Givers and takers both take turns, so the new node d may get all its copies from a, and e from b. Each group on d
+ * then has its other copies on b and c. When d is drained, a must take them all, and then pass other groups on.
+ */
+export const mixTargets = (search: Search): void => {
+  const { layout } = search
+  const { copies, home, open, rules, start } = layout
+  if (copies === 1 || rules.prefersRuns === true) return
+  const moved: Array<number> = []
+  for (let row = 0; row < home.length; row++) {
+    const shard = Math.floor(row / copies)
+    if (home[row] === start[row] || home[row]! < 0 || open[start[row]!] !== 1) continue
+    if (rules.resting[shard] === 0 && !wasOn(layout, shard, home[row]!)) moved.push(row)
+  }
+  const mayGo = (row: number, to: number): boolean =>
+    !wasOn(layout, Math.floor(row / copies), to) && mayBalance(layout, row, to, start[row]!)
+  for (const [index, row] of moved.entries()) {
+    const other = moved[randomBelow(search, index + 1)]!
+    const here = home[row]!
+    const there = home[other]!
+    if (!mayGo(row, there) || !mayGo(other, here)) continue
+    place(layout, row, there)
+    place(layout, other, here)
   }
 }
 

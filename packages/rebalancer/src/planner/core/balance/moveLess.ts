@@ -37,6 +37,10 @@ const copiesMax = 500
 /** Whether the passes are worth their time. */
 export const isCoarse = (layout: Layout): boolean => layout.home.length <= copiesMax && isSmall(layout)
 
+/** With one number for each shard, and ten shards for each node, so many placements fit that a short search finds one. */
+const isEasy = ({ cost, dimensions, follow, lead, nodes, shards }: Layout): boolean =>
+  dimensions === 1 && cost === undefined && lead === follow && shards >= 10 * nodes
+
 /** The annealing sees only where the copies end. This says whether moves can lead to the search's layout. */
 type IsReachable = () => boolean
 
@@ -80,7 +84,9 @@ export const moveLess = (search: Search, settings: PlannerSettings, isReachable:
   const rows = movableRows(layout)
   const moved = rows.filter((row) => home[row] !== start[row])
   if (moved.length === 0) return
-  const tries = Math.min(triesMin + triesPerMoved * moved.length * rows.length * nodes, triesMax)
+  const tries = isEasy(layout)
+    ? triesMin
+    : Math.min(triesMin + triesPerMoved * moved.length * rows.length * nodes, triesMax)
   const level = fullestIn(layout) <= 1 + settings.start ? Math.max(goal, fullestIn(layout)) : goal
   const range = rangeOf(layout, settings, (node) => Math.max(level, fullness(layout, node)))
   takeFirst(search, anneal(search, range, tries).toArray().toReversed(), isReachable)

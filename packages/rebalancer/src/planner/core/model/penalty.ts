@@ -48,8 +48,10 @@ export const indexPenalty =
   }
 
 /** Whether the shard had a copy on the node before the plan. */
-export const wasOn = ({ copies, start }: Layout, shard: number, node: number): boolean =>
-  node >= 0 && start.subarray(shard * copies, (shard + 1) * copies).includes(node)
+export const wasOn = ({ copies, start }: Layout, shard: number, node: number): boolean => {
+  for (let row = shard * copies; row < (shard + 1) * copies; row++) if (start[row] === node) return node >= 0
+  return false
+}
 
 const arrivingAt = (layout: Layout, node: number): ReadonlyArray<number> => {
   const rows = layout.guests[node]?.filter((row) => layout.home[row] === node) ?? []
