@@ -4,7 +4,7 @@ import { DatabaseSync } from "node:sqlite"
 
 import { SqliteClient } from "@effect/sql-sqlite-node"
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Fiber, Logger, String } from "effect"
+import { Effect, Fiber, Logger, Schedule, String } from "effect"
 import { SqlClient } from "effect/sql"
 
 import { EntityStore } from "../../../src/index.ts"
@@ -33,6 +33,30 @@ describe("stored entities on SQLite", () => {
         yield* sql`PRAGMA synchronous = NORMAL`
         assert.deepStrictEqual(yield* stored(sql`PRAGMA synchronous`.values), [[2]])
       })
+    )
+  )
+
+  it.live.each([7, 3])("move deadlines in steps, which a new owner of one of %i shards completes", (shards) =>
+    inFile(() =>
+      stored(
+        Effect.gen(function* () {
+          const sql = yield* SqlClient.SqlClient
+          const { claim } = yield* EntityStore
+          const owner = { kind: "lots", shard: 0, shards: 3, token: 1, cluster: undefined }
+          const misplaced = (count: number) =>
+            Effect.map(sql`SELECT count(*) FROM coterie_entities WHERE shard <> hash % ${count}`.values, ([[n]]) => n)
+          yield* claim(owner)
+          yield* sql`WITH RECURSIVE keys(n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM keys WHERE n < 10000)
+            INSERT INTO coterie_entities SELECT 'lots', 'k' || n, '1', 1, n % 5, n % 3, n, NULL FROM keys`
+          const first = yield* Effect.forkChild(claim({ ...owner, shards: 7, token: 5 }))
+          yield* Effect.repeat(misplaced(3), { until: (count) => count > 0, schedule: Schedule.spaced(1) })
+          yield* Fiber.interrupt(first)
+          assert.isAbove(yield* misplaced(7), 0)
+          assert.strictEqual((yield* Effect.flip(claim({ ...owner, token: 4 })))._tag, "ShardLost")
+          yield* claim({ ...owner, shard: 1, shards, token: 6 })
+          assert.strictEqual(yield* misplaced(shards), 0)
+        })
+      )
     )
   )
 

@@ -28,6 +28,8 @@ export interface Dialect {
     writes: ReadonlyArray<RowWrite>,
     as: "batch" | "alone"
   ) => Effect.Effect<ReadonlyArray<WriteResult>, SqlError.SqlError>
+  /** How many rows one transaction may rewrite. Undefined if a long one holds up neither this process nor other kinds. */
+  readonly rowsAtOnce: number | undefined
   /** Whether the database has said that it has changed nothing. */
   readonly isRefusal: (error: SqlError.SqlError) => boolean
 }

@@ -23,10 +23,12 @@ const batchLockMillis = 100
 const safely = `set_config('idle_in_transaction_session_timeout', '${pauseMillisMax}', true),
   CASE current_setting('synchronous_commit') WHEN 'off' THEN set_config('synchronous_commit', 'on', true) END AS commit`
 
+const settingsOf = (millis: number): string => `SELECT ${safely}, set_config('lock_timeout', '${millis}', true) AS lock`
+
 /** Under a stricter default isolation, a read that had waited for a lock would miss what it had waited for. */
 const ownSettings = (millis: number): ReadonlyArray<Step> => [
   ["SET transaction_isolation = 'read committed'"],
-  [`SELECT ${safely}, set_config('lock_timeout', '${millis}', true) AS lock`]
+  [settingsOf(millis)]
 ]
 
 const joinedSettings: ReadonlyArray<Step> = [[`SELECT ${safely}`]]
@@ -37,11 +39,11 @@ const stateOf = ({ reason: { cause } }: SqlError.SqlError): string =>
 /** The classes of SQLSTATE that end a statement before its commit. */
 const refusals = /^(0A|2\w|40(?!003)|42|44|53|54|55|P0|57014)/
 
-/** Takes the JSON of the writes. The server has received all of it before it takes the first lock. */
-const writeAll = ({ entities, fences }: Tables): string => `
-  WITH wanted AS (
-    SELECT * FROM json_to_recordset(?2::json) AS given(number integer, shard integer, token bigint, epoch bigint,
-      key text, full_key text, hash bigint, expected bigint, state text, version bigint, alarm_at bigint)
+/** Takes the JSON of the writes. The server has received all of it, and has run `settings`, before its first lock. */
+const writeAll = ({ entities, fences }: Tables, settings = "SELECT"): string => `
+  WITH settings AS (${settings}), wanted AS (
+    SELECT given.* FROM settings, json_to_recordset(?2::json) AS given(number integer, shard integer, token bigint,
+      epoch bigint, key text, full_key text, hash bigint, expected bigint, state text, version bigint, alarm_at bigint)
   ), fence AS (
     SELECT found.* FROM (
       SELECT shard, pg_advisory_xact_lock_shared(hashtext(?3), shard) FROM (SELECT DISTINCT shard FROM wanted) shards
@@ -100,6 +102,20 @@ export const postgresDialect = (sql: SqlClient.SqlClient, tables: Tables): Diale
     sql.withTransaction(Effect.andThen(inOrder(ownSettings(lockMillis)), effect))
   const lockName = (kind: string): string => `${tables.fences} ${kind}`
   const writeText = writeAll(tables)
+  const singleText = writeAll(tables, settingsOf(batchLockMillis))
+  /**
+   * The driver prepares only a statement that is sent by itself, and planning takes longer than one write. Under a
+   * stricter isolation, the server refuses this statement instead of missing a change, and the write is then sent
+   * alone. Larger batches are planned each time, because a plan that was made for a small table would scan it for each
+   * key.
+   */
+  const send = (count: number, as: "batch" | "alone", ...parameters: ReadonlyArray<string>) =>
+    as === "batch" && count === 1
+      ? statement([singleText, ...parameters])
+      : Effect.map(
+          together([[writeText, ...parameters]], as === "batch" ? batchLockMillis : lockMillis),
+          ([rows = []]) => rows
+        )
 
   return {
     prepare: prepare({ atomically, statement }, tables),
@@ -114,13 +130,13 @@ export const postgresDialect = (sql: SqlClient.SqlClient, tables: Tables): Diale
     locking: (mode) => (mode === "shared" ? "FOR SHARE" : "FOR NO KEY UPDATE"),
     write: (writes, as) => {
       const kind = writes[0]?.owner.kind ?? ""
-      const step: Step = [writeText, kind, JSON.stringify(writes.map(asRecord)), lockName(kind)]
-      return Effect.map(together([step], as === "batch" ? batchLockMillis : lockMillis), ([rows = []]) => {
+      return Effect.map(send(writes.length, as, kind, JSON.stringify(writes.map(asRecord)), lockName(kind)), (rows) => {
         const results = writes.map((): WriteResult => "fenced")
         for (const { number, stored } of rows) results[Number(number)] = stored === true ? "stored" : "conflict"
         return results
       })
     },
+    rowsAtOnce: undefined,
     isRefusal: (error) => refusals.test(stateOf(error))
   }
 }

@@ -80,9 +80,13 @@ export const makeSqlRecords = Effect.fnUntraced(function* (prefix: string) {
   const outside = <A, E>(effect: Effect.Effect<A, E>) =>
     Effect.updateContext(effect, (services: Context.Context<never>) => Context.omit(sql.transactionService)(services))
 
+  // All shards claim at once, and their steps would leave no pause.
+  const resharding = Semaphore.makeUnsafe(1)
   const claim = (owner: Ownership) =>
     within(requestMillis)(Effect.andThen(prepare, explained(claimShard(dialect, tables, owner)))).pipe(
-      Effect.filterOrElse(Predicate.isNumber, () => within(reshardMillis)(explained(reshard(dialect, tables, owner)))),
+      Effect.filterOrElse(Predicate.isNumber, () =>
+        within(reshardMillis)(resharding.withPermit(explained(reshard(dialect, tables, owner))))
+      ),
       // A restore may have taken the tables away.
       Effect.tapErrorTag("EntityStoreFailed", () => Effect.sync(() => (isPrepared = false))),
       outside

@@ -10,6 +10,9 @@ import { createTables, type Tables } from "./tables.ts"
 const isBusy = (error: unknown): boolean =>
   error instanceof SqlError.SqlError && error.reason._tag === "LockTimeoutError"
 
+/** Waiters are not served in order. With longer pauses, a busy writer could keep another from ever getting a turn. */
+const whileBusy = Schedule.jittered(Schedule.min([Schedule.exponential(2), Schedule.spaced(50)]))
+
 export const sqliteDialect = (sql: SqlClient.SqlClient, tables: Tables): Dialect => {
   const { entities, fences } = tables
   const statement = ([text, ...parameters]: Step): Effect.Effect<Rows, SqlError.SqlError> =>
@@ -24,7 +27,7 @@ export const sqliteDialect = (sql: SqlClient.SqlClient, tables: Tables): Dialect
       .withTransaction(Effect.andThen(statement(["SELECT 1 FROM sqlite_master LIMIT 1"]), effect))
       .pipe(
         Effect.provideService(SqlClient.BeginTransaction, "BEGIN"),
-        Effect.retry({ while: isBusy, schedule: Schedule.jittered(Schedule.spaced(5)) })
+        Effect.retry({ while: isBusy, schedule: whileBusy })
       )
   const joining = <A>(effect: Effect.Effect<A, SqlError.SqlError>) =>
     Effect.flatMap(Effect.serviceOption(sql.transactionService), (open) =>
@@ -69,6 +72,7 @@ export const sqliteDialect = (sql: SqlClient.SqlClient, tables: Tables): Dialect
     lock: () => [],
     locking: () => "",
     write: (writes) => joining(Effect.forEach(writes, write)),
+    rowsAtOnce: 2000,
     isRefusal: ({ reason }) => ["ConstraintError", "UniqueViolation", "SqlSyntaxError"].includes(reason._tag)
   }
 }

@@ -20,7 +20,7 @@ const types = { pg: { key: 'text COLLATE "C"', json: "json" }, sqlite: { key: "t
 
 export const createTables = ({ entities, fences, kinds }: Tables, dialect: "pg" | "sqlite"): ReadonlyArray<string> => [
   `CREATE TABLE IF NOT EXISTS ${kinds} (
-  kind text PRIMARY KEY, format integer NOT NULL, shards integer NOT NULL, cluster text)`,
+  kind text PRIMARY KEY, format integer NOT NULL, shards integer NOT NULL, cluster text, moving_from text)`,
   `CREATE TABLE IF NOT EXISTS ${fences} (
   kind text NOT NULL, shard integer NOT NULL, token bigint NOT NULL, epoch bigint NOT NULL,
   PRIMARY KEY (kind, shard))`,
