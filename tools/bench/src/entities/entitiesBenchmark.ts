@@ -1,37 +1,20 @@
 /** Stored entities on one PostgreSQL: their updates beside a hand-written fence, and the cost of loading deadlines. */
 import { performance } from "node:perf_hooks"
 
-import { EntityState, EntityStore, ShardKind, shardOfKey } from "@coterie/rebalancer"
+import { EntityStore } from "@coterie/rebalancer"
 import { type Postgres, startPostgres } from "@coterie/tools-engines"
 import { markdownTable, whole } from "@coterie/tools-trials/harness/table"
 import { PgClient } from "@effect/sql-pg"
-import { Clock, Context, Deferred, Effect, Layer, Redacted, Schema } from "effect"
-import { Rpc, RpcGroup } from "effect/rpc"
+import { Clock, Deferred, Effect, Layer, Redacted } from "effect"
 
 import type { BenchmarkReport } from "../harness/BenchmarkReport.ts"
 import { median } from "../harness/median.ts"
-import { claimShard, createTables, openCounter } from "./handWritten.ts"
+import { ownCounters, shards, storeCounters, storedCounters } from "./counters.ts"
+import { createTables, handFence } from "./handWritten.ts"
 
-const shards = 30
 const concurrency = 64
 const deadlineCounts = [30_000, 300_000] as const
 const goals = { updatesLeast: 2, growthMost: 12 }
-
-const rpcs = RpcGroup.make(Rpc.make("Add"))
-const Counter = Schema.Struct({ count: Schema.Int })
-
-const storedKind = (name: string) => {
-  const kind = ShardKind.make({ name, shards, rpcs })
-  const counter = () =>
-    Effect.map(EntityState.open(Counter, { count: 0 }), (state) =>
-      kind.of({ Add: () => state.update(({ count }) => ({ count: count + 1 })) })
-    )
-  return { kind, layer: kind.layerLocal({ run: () => kind.entities(counter) }) }
-}
-
-const Own = ShardKind.make({ name: "own", shards, rpcs })
-const ownCounter = (key: string) => Effect.map(openCounter(key), ({ add }) => Own.of({ Add: () => add }))
-const ownLayer = Own.layerLocal({ run: () => Effect.andThen(claimShard, Own.entities(ownCounter)) })
 
 type Add = (key: string) => Effect.Effect<void, unknown>
 
@@ -55,16 +38,9 @@ const medians = <R>(rounds: number, measurements: ReadonlyArray<Effect.Effect<nu
     measurements.map((_, index) => median(all.flatMap((round) => round[index] ?? [])))
   )
 
-const measureUpdates = Effect.fnUntraced(function* (server: Postgres, rounds: number, millis: number) {
-  yield* server.query(createTables)
-  const { kind, layer } = storedKind("stored")
-  const stored = Context.get(yield* Layer.build(layer), kind)
-  const own = Context.get(yield* Layer.build(ownLayer), Own)
-  const adds = [stored, own].map(
-    ({ client }): Add =>
-      (key) =>
-        client(key, { timeout: "1 minute" }).Add()
-  )
+const measureUpdates = Effect.fnUntraced(function* (rounds: number, millis: number) {
+  yield* createTables
+  const adds = [yield* storedCounters("stored"), yield* ownCounters("own", handFence)].map(({ add }) => add)
   const all = [concurrency, 1].flatMap((keys) => adds.map((add) => updatesPerSecond(add, keys, millis)))
   const [together = 0, ownTogether = 0, single = 0, ownSingle = 0] = yield* medians(rounds, all)
   return { stored: { together, single }, own: { together: ownTogether, single: ownSingle } }
@@ -83,28 +59,14 @@ const loadMillis = Effect.fnUntraced(function* (count: number) {
       )
   })
   const startMillis = performance.now()
-  yield* Effect.provideService(Layer.build(storedKind(`due${count}`).layer), EntityStore, counting)
+  yield* Effect.provideService(storedCounters(`due${count}`), EntityStore, counting)
   yield* Effect.timeout(Deferred.await(isLoaded), "2 minutes")
   return performance.now() - startMillis
 }, Effect.scoped)
 
 const measureLoads = Effect.fnUntraced(function* (server: Postgres, rounds: number) {
-  const store = yield* EntityStore
   const alarmAt = (yield* Clock.currentTimeMillis) + 540_000
-  for (const count of deadlineCounts) {
-    const kind = `due${count}`
-    const owners = yield* Effect.forEach(Array.from({ length: shards }).keys(), (shard) => {
-      const owner = { kind, shard, shards, token: 1, cluster: undefined }
-      return Effect.map(store.claim(owner), (epoch) => ({ owner, epoch }))
-    })
-    const put = (index: number) => {
-      const key = `k${index}`
-      const row = { state: '{"count":0}', version: 1, alarmAt: alarmAt + (index % 50_000) }
-      const claim = owners[shardOfKey(key, shards)]
-      return claim === undefined ? Effect.void : store.write({ ...claim, key, expected: 0, row })
-    }
-    yield* Effect.forEach(Array.from({ length: count }).keys(), put, { concurrency: 512, discard: true })
-  }
+  for (const count of deadlineCounts) yield* storeCounters(`due${count}`, count, (index) => alarmAt + (index % 50_000))
   yield* server.query("ANALYZE")
   return yield* medians(rounds, deadlineCounts.map(loadMillis))
 })
@@ -114,7 +76,7 @@ const measure = Effect.fnUntraced(function* (rounds: number, seconds: number) {
   const database = yield* Layer.build(
     Layer.provideMerge(EntityStore.layerSql, PgClient.layer({ url: Redacted.make(server.url) }))
   )
-  const all = { updates: measureUpdates(server, rounds, 1000 * seconds), loadMillis: measureLoads(server, rounds) }
+  const all = { updates: measureUpdates(rounds, 1000 * seconds), loadMillis: measureLoads(server, rounds) }
   return yield* Effect.provideContext(Effect.all(all), database)
 }, Effect.scoped)
 

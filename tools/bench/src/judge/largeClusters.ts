@@ -2,7 +2,7 @@
 import type { ClusterSnapshot } from "@coterie/rebalancer"
 
 import { carryOut } from "../planner/clusterState.ts"
-import { skewedCluster } from "../planner/skewedCluster.ts"
+import { skewedCluster, withDimensions } from "../planner/skewedCluster.ts"
 import { at, sum } from "./Cluster.ts"
 import type { Planner } from "./judge.ts"
 
@@ -28,12 +28,6 @@ export const judgeLargeClusters = (planner: Planner): ReadonlyArray<LargeVerdict
       ]
     })
   )
-
-const withDimensions = ({ dimensions, nodes, shards }: ClusterSnapshot, width: number): ClusterSnapshot => ({
-  dimensions: dimensions.slice(0, width),
-  nodes: nodes.map((node) => Object.assign({}, node, node.capacity && { capacity: node.capacity.slice(0, width) })),
-  shards: { ...shards, load: shards.load.filter((_, index) => index % dimensions.length < width) }
-})
 
 const planUntilRest = ({ planShards }: Planner, start: ClusterSnapshot) => {
   const width = start.dimensions.length

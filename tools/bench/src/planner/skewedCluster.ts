@@ -58,3 +58,10 @@ const shuffled = (count: number, random: () => number): Int32Array => {
   }
   return order
 }
+
+/** The same cluster with only its first kinds of load. */
+export const withDimensions = ({ dimensions, nodes, shards }: ClusterSnapshot, width: number): ClusterSnapshot => ({
+  dimensions: dimensions.slice(0, width),
+  nodes: nodes.map((node) => Object.assign({}, node, node.capacity && { capacity: node.capacity.slice(0, width) })),
+  shards: { ...shards, load: shards.load.filter((_, index) => index % dimensions.length < width) }
+})

@@ -1,7 +1,7 @@
 /** The usual commands and routes, with three agents beside three NATS servers that have N replicated streams. */
 import { strictEqual } from "node:assert"
 
-import { startNatsCluster } from "@coterie/tools-engines"
+import { locate, startNatsCluster } from "@coterie/tools-engines"
 import { Effect } from "effect"
 
 import { createStreams, freshMillis, startAgents, untilAbove } from "../../scale/axes/natsFleet.ts"
@@ -17,7 +17,7 @@ const startFleet = Effect.fnUntraced(function* (size: number) {
   const agents = yield* startAgents(cluster, {})
   for (const agent of agents) yield* untilAbove(agent, "locality_decisions_total", size)
   const { endpoint } = yield* Effect.fromNullishOr(agents[0])
-  return { endpoint, engine: cluster.nodes[0]?.url ?? "", monitor: cluster.monitorUrls[0] ?? "", askedAtMillis: 0 }
+  return { endpoint, engine: cluster.nodes[0]?.url ?? "", monitors: cluster.monitorUrls, askedAtMillis: 0 }
 })
 
 type Fleet = Effect.Success<ReturnType<typeof startFleet>>
@@ -29,12 +29,26 @@ const get = (url: string) =>
     strictEqual(response.status, 200, `${url} responded with ${response.status}`)
   })
 
-/** The least that a command in Node can do: it prints the engine's own report. */
-const printReport = `http.get(process.argv[1], async (response) => {
+/** Prints the servers' own reports, as an operator's script would. */
+const printReports = `for (const url of process.argv.slice(1)) http.get(url, async (response) => {
   console.log(JSON.stringify(await require("node:stream/consumers").json(response), null, 2))
 })`
 
-const streamReport = "/jsz?streams=true"
+/** The reports of NATS that answer the same question, and whether every server must be asked. */
+interface Reports {
+  readonly paths: ReadonlyArray<string>
+  readonly of: "one NATS server" | "each NATS server"
+}
+
+const ofOne = (path: string): Reports => ({ paths: [path], of: "one NATS server" })
+/** Only a stream's leader knows how far its replicas are. */
+const replicas: Reports = { paths: ["/jsz?streams=true"], of: "each NATS server" }
+const health: Reports = { ...replicas, paths: ["/healthz", ...replicas.paths] }
+
+const nameOf = ({ of, paths }: Reports): string => `${paths.map((path) => `\`${path}\``).join(" and ")} of ${of}`
+
+const urlsOf = ({ of, paths }: Reports, { monitors }: Fleet): ReadonlyArray<string> =>
+  monitors.slice(0, of === "one NATS server" ? 1 : undefined).flatMap((url) => paths.map((path) => url + path))
 
 export const feature: Feature = Effect.gen(function* () {
   const coterie = yield* coterieCommand
@@ -53,49 +67,49 @@ export const feature: Feature = Effect.gen(function* () {
     )
   const ask = (...words: ReadonlyArray<string>) => afresh(({ endpoint }) => coterie(...words, `--endpoint=${endpoint}`))
 
-  const command = (name: string, sample: Sample, report: string): Comparison => ({
+  const command = (name: string, sample: Sample, reports: Reports): Comparison => ({
     task: "time of a command beside N streams",
     size: streams,
     ours: { [`command: \`${name}\``]: sample },
     peer: {
-      name: `Node printing \`${report}\` of one NATS server`,
-      sample: at(({ monitor }) => timeProgram(process.execPath, ["--eval", printReport, monitor + report]))
+      name: `Node printing ${nameOf(reports)}`,
+      sample: at((fleet) => timeProgram(process.execPath, ["--eval", printReports, ...urlsOf(reports, fleet)]))
     }
   })
   /** A route that people ask rarely is timed with a fresh reading, and one that programs poll in a loop. */
-  const route = (path: string, report: string, use: "rare" | "polled"): Comparison => {
-    const sampleOf = (urlOf: (fleet: Fleet) => string) => (fleet: Fleet) =>
-      (use === "rare" ? timeOnce : timeOften)(get(urlOf(fleet)))
+  const route = (path: string, reports: Reports, use: "rare" | "polled"): Comparison => {
+    const sampleOf = (urls: (fleet: Fleet) => ReadonlyArray<string>) =>
+      (use === "rare" ? afresh : at)((fleet) =>
+        (use === "rare" ? timeOnce : timeOften)(Effect.forEach(urls(fleet), get, { concurrency: "unbounded" }))
+      )
     return {
       task: `time of a ${use === "rare" ? "fresh" : "repeated"} request beside N streams`,
       size: streams,
-      ours: {
-        [`HTTP: \`${path}\``]: (use === "rare" ? afresh : at)(sampleOf(({ endpoint }) => `http://${endpoint}${path}`))
-      },
-      peer: { name: `\`${report}\` of one NATS server`, sample: at(sampleOf(({ monitor }) => monitor + report)) }
+      ours: { [`HTTP: \`${path}\``]: sampleOf(({ endpoint }) => [`http://${endpoint}${path}`]) },
+      peer: { name: nameOf(reports), sample: sampleOf((fleet) => urlsOf(reports, fleet)) }
     }
   }
   return {
     help: {
       task: "time of a command",
       ours: { "command: `--help`": () => coterie("--help") },
-      peer: { name: "Node alone", sample: () => timeProgram(process.execPath, ["--eval", ""]) }
+      peer: { name: "`etcdctl --help`", sample: () => timeProgram(locate("etcdctl") ?? "etcdctl", ["--help"]) }
     },
     check: command(
       "check",
       at(({ engine }) => coterie("check", engine)),
-      streamReport
+      health
     ),
-    status: command("status", ask("status"), streamReport),
-    engine: command("engine", ask("engine"), streamReport),
-    groups: command("groups", ask("groups"), streamReport),
-    "ok-to-stop": command("ok-to-stop", ask("ok-to-stop", "n2"), streamReport),
-    members: command("members", ask("members"), "/routez"),
-    leader: command("leader", ask("leader"), "/jsz"),
-    "get-status": route("/v1/status", streamReport, "rare"),
-    "get-groups": route("/v1/groups", streamReport, "rare"),
-    "get-members": route("/v1/members", "/routez", "polled"),
-    "get-metrics": route("/metrics", streamReport, "polled"),
-    "get-ready": route("/health/ready", "/healthz?js-server-only=true", "polled")
+    status: command("status", ask("status"), health),
+    engine: command("engine", ask("engine"), health),
+    groups: command("groups", ask("groups"), replicas),
+    "ok-to-stop": command("ok-to-stop", ask("ok-to-stop", "n2"), health),
+    members: command("members", ask("members"), ofOne("/routez")),
+    leader: command("leader", ask("leader"), ofOne("/jsz")),
+    "get-status": route("/v1/status", health, "rare"),
+    "get-groups": route("/v1/groups", replicas, "rare"),
+    "get-members": route("/v1/members", ofOne("/routez"), "polled"),
+    "get-metrics": route("/metrics", ofOne("/jsz?streams=true"), "polled"),
+    "get-ready": route("/health/ready", ofOne("/healthz?js-server-only=true"), "polled")
   }
 })

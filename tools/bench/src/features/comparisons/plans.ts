@@ -1,34 +1,43 @@
-/** One plan for a skewed cluster with 100 shards for each node, and three kinds of load. */
+/** One plan for a skewed cluster. */
 import { ok } from "node:assert"
 
 import { type ClusterSnapshot, Planner, planShards } from "@coterie/rebalancer"
 import { drawFrom } from "@coterie/tools-trials/harness/randomNumbers"
 import { Context, Effect, Layer } from "effect"
 
-import { byScore } from "../../planner/byScore.ts"
-import { skewedCluster } from "../../planner/skewedCluster.ts"
-import type { Feature, Input, Sample } from "../Comparison.ts"
+import { greedyPlan } from "../../planner/greedyPlan.ts"
+import { skewedCluster, withDimensions } from "../../planner/skewedCluster.ts"
+import type { Comparison, Feature, Input, Sample } from "../Comparison.ts"
 import { timeOften } from "../timing.ts"
 
-const drawSnapshot = ({ seed, size }: Input): ClusterSnapshot => {
+interface Shape {
+  readonly shardsPerNode: number
+  readonly dimensions: number
+}
+
+const drawSnapshot = ({ seed, size }: Input, { dimensions, shardsPerNode }: Shape): ClusterSnapshot => {
   const { next } = drawFrom(seed)
-  const { shards, ...cluster } = skewedCluster({ shards: size, nodes: size / 100, copies: 1 })
+  const { shards, ...cluster } = withDimensions(
+    skewedCluster({ shards: size, nodes: size / shardsPerNode, copies: 1 }),
+    dimensions
+  )
   return { ...cluster, shards: { ...shards, load: shards.load.map((load) => load * (0.5 + next())) } }
 }
 
 const maxMoves = 10_000
 
-const planWith =
-  (plan: (snapshot: ClusterSnapshot) => Effect.Effect<ReadonlyArray<unknown>, unknown>): Sample =>
-  (input) =>
-    timeOften(Effect.map(plan(drawSnapshot(input)), (moves) => ok(moves.length > 0, "the plan has no moves")))
-
 export const feature: Feature = Effect.gen(function* () {
   const planner = Context.get(yield* Layer.build(Planner.layer({ maxMoves })), Planner)
-  return {
-    balance: {
-      task: "time to plan for N shards",
-      size: 1000,
+  const comparison = (size: number, shape: Shape): Comparison => {
+    const planWith =
+      (plan: (snapshot: ClusterSnapshot) => Effect.Effect<ReadonlyArray<unknown>, unknown>): Sample =>
+      (input) =>
+        timeOften(
+          Effect.map(plan(drawSnapshot(input, shape)), (moves) => ok(moves.length > 0, "the plan has no moves"))
+        )
+    return {
+      task: `time to plan for N shards with ${shape.dimensions === 1 ? "one kind" : `${shape.dimensions} kinds`} of load`,
+      size,
       ours: {
         "function: `planShards`": planWith((snapshot) => Effect.sync(() => planShards(snapshot, { maxMoves }).moves)),
         // The planner does not remember a tentative plan, so each plan does the same work.
@@ -37,9 +46,15 @@ export const feature: Feature = Effect.gen(function* () {
         )
       },
       peer: {
-        name: "one pass of a rule with one score for each node",
-        sample: planWith((snapshot) => Effect.sync(() => byScore(snapshot, maxMoves)))
+        name: "greedy moves off the fullest node",
+        sample: planWith((snapshot) => Effect.sync(() => greedyPlan(snapshot)))
       }
     }
+  }
+  return {
+    balance: comparison(1000, { shardsPerNode: 100, dimensions: 3 }),
+    // Up to 500 replicas, the planner also searches for a way to copy less.
+    small: comparison(300, { shardsPerNode: 30, dimensions: 3 }),
+    "small-simple": comparison(300, { shardsPerNode: 30, dimensions: 1 })
   }
 })

@@ -45,11 +45,15 @@ const ourTest = Effect.fnUntraced(function* (requests: ReadonlyArray<Message>, s
   )
 }, asTest)
 
-const peerTest = Effect.fnUntraced(function* (requests: ReadonlyArray<Message>) {
+const startPeer = Effect.gen(function* () {
   const entities = Account.toLayer({ Call: ({ payload }) => Effect.succeed(payload) })
   const cluster = yield* Layer.build(Layer.provideMerge(entities, TestRunner.layer))
   yield* TestClock.adjust("1 second")
-  const clientOf = yield* Effect.provide(Account.client, cluster)
+  return cluster
+})
+
+const peerTest = Effect.fnUntraced(function* (requests: ReadonlyArray<Message>) {
+  const clientOf = yield* Effect.provide(Account.client, yield* startPeer)
   yield* Effect.forEach(requests, (request) => clientOf(request.account).Call(request))
 }, asTest)
 
@@ -76,9 +80,14 @@ export const feature: Feature = Effect.succeed({
         asTest(Effect.flatMap(startCluster(seed), ({ advance }) => timeOnce(advance(1000 * size))))
     },
     peer: {
-      name: `\`TestClock\` alone, in the same steps of ${stepMillis} ms`,
+      name: `Effect Cluster's \`TestRunner\`, in the same steps of ${stepMillis} ms`,
       sample: ({ size }) =>
-        asTest(timeOnce(Effect.replicateEffect(TestClock.adjust(stepMillis), (1000 * size) / stepMillis)))
+        asTest(
+          Effect.andThen(
+            startPeer,
+            timeOnce(Effect.replicateEffect(TestClock.adjust(stepMillis), (1000 * size) / stepMillis))
+          )
+        )
     }
   }
 })
