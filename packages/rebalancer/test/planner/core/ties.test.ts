@@ -62,8 +62,9 @@ it.each([
     load: [1]
   }))
   const { cluster } = followPlans({ dimensions: ["replicas"], nodes, shards }, { maxMoves })
-  const drained = { ...nodes.at(-1), condition: "draining" }
-  const { moves } = planShards(makeSnapshot({ ...cluster, nodes: nodes.with(-1, drained) }), { maxMoves: Infinity })
+  const drained = { ...nodes[before.length], condition: "draining" }
+  const snapshot = makeSnapshot({ ...cluster, nodes: nodes.with(before.length, drained) })
+  const { moves } = planShards(snapshot, { maxMoves: Infinity })
   const copies = moves.filter(({ kind }) => kind === "replica")
   assert.isAtMost(copies.length, 1.2 * copies.filter(({ from }) => from === drained.id).length)
 })

@@ -53,7 +53,7 @@ export const mixTargets = (search: Search): void => {
     if (rules.resting[shard] === 0 && !wasOn(layout, shard, home[row]!)) moved.push(row)
   }
   const mayGo = (row: number, to: number): boolean =>
-    !wasOn(layout, Math.floor(row / copies), to) && mayBalance(layout, row, to, start[row]!)
+    !wasOn(layout, Math.floor(row / copies), to) && mayBalance(layout, row, to, start[row])
   for (const [index, row] of moved.entries()) {
     const other = moved[randomBelow(search, index + 1)]!
     const here = home[row]!
