@@ -63,8 +63,7 @@ export const pollCounters = (name: string, fence: Fence, { at, hasRung }: Alarm)
   return Layer.build(ShardKind.make({ name, shards }).layerLocal({ run }))
 }
 
-export const keysUpTo = (count: number): Arr.NonEmptyReadonlyArray<string> =>
-  Arr.makeBy(count, (index) => `k${index}`)
+export const keysUpTo = (count: number): Arr.NonEmptyReadonlyArray<string> => Arr.makeBy(count, (index) => `k${index}`)
 
 /** Puts counters of 0 into the `EntityStore`. */
 export const storeCounters = Effect.fnUntraced(function* (

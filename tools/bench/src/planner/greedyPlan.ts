@@ -38,9 +38,10 @@ export const greedyPlan = ({ dimensions, nodes, shards }: ClusterSnapshot) => {
 
   const moves: Array<{ readonly shard: number; readonly from: string; readonly to: string }> = []
   for (;;) {
-    const fullest = states.sort((a, b) => fullness(a) - fullness(b)).at(-1)
+    const emptiestFirst = states.toSorted((a, b) => fullness(a) - fullness(b))
+    const fullest = emptiestFirst.at(-1)
     if (fullest === undefined || fullness(fullest) <= goal) return moves
-    const [move] = states.values().flatMap((to) => bestMove(fullest, to))
+    const [move] = emptiestFirst.values().flatMap((to) => bestMove(fullest, to))
     if (move === undefined) return moves
     const { from, shard, to } = move
     from.own.delete(shard)

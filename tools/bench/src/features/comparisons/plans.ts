@@ -26,34 +26,38 @@ const drawSnapshot = ({ seed, size }: Input, { dimensions, shardsPerNode }: Shap
 
 const maxMoves = 10_000
 
+const planWith =
+  (shape: Shape, plan: (snapshot: ClusterSnapshot) => Effect.Effect<ReadonlyArray<unknown>, unknown>): Sample =>
+  (input) =>
+    timeOften(Effect.map(plan(drawSnapshot(input, shape)), (moves) => ok(moves.length > 0, "the plan has no moves")))
+
+const comparison = (size: number, shape: Shape, others: Comparison["ours"] = {}): Comparison => ({
+  task: `time to plan for N shards with ${shape.dimensions === 1 ? "one kind" : `${shape.dimensions} kinds`} of load`,
+  size,
+  ours: {
+    "function: `planShards`": planWith(shape, (snapshot) =>
+      Effect.sync(() => planShards(snapshot, { maxMoves }).moves)
+    ),
+    ...others
+  },
+  peer: {
+    name: "greedy moves off the fullest node",
+    sample: planWith(shape, (snapshot) => Effect.sync(() => greedyPlan(snapshot)))
+  }
+})
+
 export const feature: Feature = Effect.gen(function* () {
   const planner = Context.get(yield* Layer.build(Planner.layer({ maxMoves })), Planner)
-  const comparison = (size: number, shape: Shape): Comparison => {
-    const planWith =
-      (plan: (snapshot: ClusterSnapshot) => Effect.Effect<ReadonlyArray<unknown>, unknown>): Sample =>
-      (input) =>
-        timeOften(
-          Effect.map(plan(drawSnapshot(input, shape)), (moves) => ok(moves.length > 0, "the plan has no moves"))
-        )
-    return {
-      task: `time to plan for N shards with ${shape.dimensions === 1 ? "one kind" : `${shape.dimensions} kinds`} of load`,
-      size,
-      ours: {
-        "function: `planShards`": planWith((snapshot) => Effect.sync(() => planShards(snapshot, { maxMoves }).moves)),
-        // The planner does not remember a tentative plan, so each plan does the same work.
-        "Effect: `Planner`": planWith((snapshot) =>
-          Effect.map(planner.plan({ ...snapshot, isTentative: true }), ({ moves }) => moves)
-        )
-      },
-      peer: {
-        name: "greedy moves off the fullest node",
-        sample: planWith((snapshot) => Effect.sync(() => greedyPlan(snapshot)))
-      }
-    }
-  }
+  const large = { shardsPerNode: 100, dimensions: 3 }
   return {
-    balance: comparison(1000, { shardsPerNode: 100, dimensions: 3 }),
-    // Up to 500 replicas, the planner also searches for a way to copy less.
+    balance: comparison(1000, large, {
+      // The planner does not remember a tentative plan, so each plan does the same work.
+      "Effect: `Planner`": planWith(large, (snapshot) =>
+        Effect.map(planner.plan({ ...snapshot, isTentative: true }), ({ moves }) => moves)
+      )
+    }),
+    // Up to 500 replicas, the planner also searches for a way to copy less. With so few shards on each node, `Planner`
+    // would not act on one reading.
     small: comparison(300, { shardsPerNode: 30, dimensions: 3 }),
     "small-simple": comparison(300, { shardsPerNode: 30, dimensions: 1 })
   }
