@@ -13,6 +13,7 @@ export const callSystems = {
   "`node:http` with TLS": () => import("./systems/http.ts"),
   "`effect/rpc` over a socket": () => import("./systems/effectRpc.ts"),
   "`effect/rpc` with TLS": () => import("./systems/effectRpc.ts"),
+  "`effect/rpc` with TLS and traces": async () => ({ system: (await import("./systems/effectRpc.ts")).withTraces }),
   "Effect Cluster": () => import("./systems/effectCluster.ts"),
   "bare socket": () => import("./systems/socket.ts"),
   "bare socket with TLS": () => import("./systems/socket.ts")

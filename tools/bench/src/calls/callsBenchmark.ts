@@ -10,7 +10,7 @@ import { Effect } from "effect"
 
 import type { Burst, Steady, Strain } from "./callProcess.ts"
 import { callSystems, type SystemName } from "./callSystems.ts"
-import { concurrency, startPair } from "./startPair.ts"
+import { concurrency, startPair, startWarmPair } from "./startPair.ts"
 
 /** The median round of one system. */
 export interface CallsRow {
@@ -39,11 +39,11 @@ const renewalMillis = 1000
 
 /** The systems take turns within each round, so that a change in the machine's load hits all alike. */
 const measureSteady = Effect.fnUntraced(function* (systems: ReadonlyArray<SystemName>, rounds: number, millis: number) {
-  const pairs = yield* Effect.forEach(systems, (system) => startPair(system, "deposit"))
+  const pairs = yield* Effect.forEach(systems, (system) => startWarmPair(system, "deposit"))
   const round = (concurrency: number) =>
     Effect.forEach(pairs, ({ caller }) => caller<Steady>({ _tag: "Steady", concurrency, millis }))
   const medians = Effect.fnUntraced(function* (concurrency: number) {
-    // The first round warms up.
+    // The first round adapts the processes to this concurrency.
     const [, ...all] = yield* Effect.replicateEffect(round(concurrency), rounds + 1)
     return (index: number) =>
       all.flatMap((results) => results[index] ?? []).toSorted((a, b) => a.perSecond - b.perSecond)[

@@ -5,6 +5,7 @@ import { RpcGroup } from "effect/rpc"
 
 import { type Hosted, onCluster } from "../../harness/onCluster.ts"
 import type { CallSystem, Message, Method, Place } from "../CallSystem.ts"
+import { inSpan } from "./inSpan.ts"
 import { rpcOf } from "./rpcOf.ts"
 
 const space = { name: "bench", shards: 64 } as const
@@ -61,7 +62,7 @@ export const kindWithTraces = systemOf((method) => {
   const api = kindApi(method, true)
   return {
     ...api,
-    call: (key, question) => Effect.withSpan(api.call(key, question), "request", { captureStackTrace: false })
+    call: (key, question) => inSpan(api.call(key, question))
   }
 })
 

@@ -5,21 +5,13 @@ import { Effect, Schema } from "effect"
 import type { Steady, Strain } from "../../calls/callProcess.ts"
 import type { SystemName } from "../../calls/callSystems.ts"
 import { type MethodName, methods } from "../../calls/methods.ts"
-import { concurrency, startPair } from "../../calls/startPair.ts"
+import { concurrency, startWarmPair } from "../../calls/startPair.ts"
 import { cpuMicros } from "../../harness/cpuMicros.ts"
 import type { Feature, Input, Sample } from "../Comparison.ts"
 import { meanOf, sampleMillis } from "../timing.ts"
 
-/**
- * V8 has compiled the path of a call after about 10,000 calls. A fixed time would leave the slower systems colder, and
- * charge their samples for the compiler's threads.
- */
-const warmUpCalls = 20_000
-
 const start = Effect.fnUntraced(function* (system: SystemName, method: MethodName) {
-  const { caller, owner } = yield* startPair(system, method)
-  for (let made = 0; made < warmUpCalls;)
-    made += (yield* caller<Steady>({ _tag: "Steady", concurrency, millis: sampleMillis })).calls
+  const { caller, owner } = yield* startWarmPair(system, method)
   const steady = (concurrency: number, input: Input) =>
     caller<Steady>({ _tag: "Steady", concurrency, millis: sampleMillis, ...input })
   const ownerCpuMicros = Effect.map(owner<Strain>({ _tag: "Strain" }), (strain) => strain.cpuMicros)
@@ -53,14 +45,16 @@ const jsonRoundTrips: Sample = ({ seed, size }) => {
 
 export const feature: Feature = Effect.gen(function* () {
   const entities = "Coterie, `ShardKind` with entities"
-  const { dateTime, functions, integer, kind, option, rpc } = yield* Effect.all(
+  const { dateTime, functions, integer, kind, option, rpc, traced, tracedRpc } = yield* Effect.all(
     {
       functions: start("Coterie, sealed", "integer"),
       kind: start("Coterie, `ShardKind` with schemas", "integer"),
       integer: start(entities, "integer"),
       dateTime: start(entities, "DateTime"),
       option: start(entities, "Option"),
-      rpc: start("`effect/rpc` with TLS", "integer")
+      rpc: start("`effect/rpc` with TLS", "integer"),
+      traced: start("Coterie, `ShardKind` with schemas and traces", "integer"),
+      tracedRpc: start("`effect/rpc` with TLS and traces", "integer")
     },
     { concurrency: 2 }
   )
@@ -77,6 +71,12 @@ export const feature: Feature = Effect.gen(function* () {
   return {
     small: { task: `time per call of N rows, ${concurrency} at a time`, ...againstRpc("busy") },
     single: { task: "median of a single call of N rows", ...againstRpc("single") },
+    traced: {
+      task: `time per traced call of N rows, ${concurrency} at a time`,
+      size: 1,
+      ours: { "Effect: `ShardKind`": traced.busy },
+      peer: { name: "`effect/rpc` with TLS and traces", sample: tracedRpc.busy }
+    },
     instances: {
       task: `CPU per call of N rows, ${concurrency} at a time`,
       size: 1,
