@@ -159,12 +159,19 @@ interface Checked {
   readonly timeoutMillis: number
 }
 
+/** The level of the latest read. Most reads have the same, and parsing it shows in the profile of a local read. */
+let parsed: { readonly level: unknown; readonly stalenessMillis: number | string } = {
+  level: "strong",
+  stalenessMillis: 0
+}
+
 /** Callers in plain JavaScript can pass anything. */
 const check = (key: string, options: ShardReadOptions | undefined): Checked | Failure => {
   if (typeof options !== "object" && typeof options !== "undefined")
     return { code: "invalidLevel", detail: `the options must be an object, such as { level: "eventual" }` }
   const { after, level = "strong", timeout } = options ?? {}
-  const stalenessMillis = stalenessMillisOf(level)
+  if (level !== parsed.level) parsed = { level, stalenessMillis: stalenessMillisOf(level) }
+  const { stalenessMillis } = parsed
   if (typeof stalenessMillis === "string") return { code: "invalidLevel", detail: stalenessMillis }
   const timeoutMillis = checkRequest(key, timeout)
   if (typeof timeoutMillis !== "number") return timeoutMillis
