@@ -4,13 +4,15 @@ import {
   Chunk,
   DateTime,
   Duration,
+  Effect,
   Exit,
   HashMap,
   Option,
   Redacted,
   Result,
   Schema,
-  SchemaTransformation
+  SchemaTransformation,
+  Struct
 } from "effect"
 import * as fc from "fast-check"
 
@@ -92,18 +94,51 @@ const containers = {
   HashMap: (a) => [Schema.HashMap(Schema.String, a.schema), a.values.map((value) => HashMap.make(["a", value]))]
 }
 
-const types = (depth: number) => {
-  const leaf = fc.constantFrom(...leaves)
+const types = (depth: number, ofLeaves, ofContainers) => {
+  const leaf = fc.constantFrom(...ofLeaves)
   if (depth === 0) return leaf
+  const within = types(depth - 1, ofLeaves, ofContainers)
   const container = fc
-    .tuple(fc.constantFrom(...Object.keys(containers)), types(depth - 1), types(depth - 1))
-    .map(([name, a, b]) => of(`${name}(${a.name}, ${b.name})`, ...containers[name](a, b)))
+    .tuple(fc.constantFrom(...Object.keys(ofContainers)), within, within)
+    .map(([name, a, b]) => of(`${name}(${a.name}, ${b.name})`, ...ofContainers[name](a, b)))
   return fc.oneof(leaf, { arbitrary: container, weight: 5 })
 }
 
-export const schemaAndValue = types(3).chain(({ name, schema, values }) =>
+const withValue = ({ name, schema, values }) =>
   values.map((value) => ({ schema, value, [fc.toStringMethod]: () => `${name}: ${fc.stringify(contentsOf(value))}` }))
-)
+
+export const schemaAndValue = types(3, leaves, containers).chain(withValue)
+
+const anyTime = fc.date({ noInvalidDate: true }).map((value) => DateTime.makeUnsafe(value))
+
+const nearlyJsonLeaves = [
+  ...leaves.filter(({ name }) => /^(String|Number|Null|Undefined|FiniteFromString|DateTimeUtc.*)$/.test(name)),
+  of("DateTimeUtc", Schema.DateTimeUtc, anyTime),
+  of("Boolean", Schema.Boolean, fc.boolean()),
+  of("Finite", Schema.Finite, fc.double({ noNaN: true, noDefaultInfinity: true })),
+  of("Literals", Schema.Literals(["NaN", "None", 7]), fc.constantFrom("NaN", "None", 7)),
+  of("LikeNone", Schema.TaggedStruct("None", {}), fc.constant({ _tag: "None" })),
+  of("caught", Schema.DateTimeUtc.pipe(Schema.catchDecoding(() => Effect.succeedSome(DateTime.makeUnsafe(1)))), at)
+]
+
+const tagged = (tag, { schema, values }) =>
+  of(tag, Schema.TaggedStruct(tag, { a: schema }), fc.record({ _tag: fc.constant(tag), a: values }))
+
+const nearlyJsonContainers = {
+  ...Struct.pick(containers, ["Struct", "optional", "Class", "Union", "Tuple", "Array", "Record", "Option"]),
+  tagged: (a, b) => containers.Union(tagged("A", a), tagged("B", b)),
+  sameTag: (a, b) => containers.Union(tagged("A", a), tagged("A", b)),
+  orUndefined: (a, b) => [
+    Schema.Struct({ a: Schema.optionalKey(a.schema), b: Schema.optional(b.schema) }),
+    fc.record({ a: a.values, b: fc.oneof(b.values, fc.constant(undefined)) }, { requiredKeys: [] })
+  ],
+  OptionFromNullOr: (a) => [Schema.OptionFromNullOr(a.schema), containers.Option(a)[1]]
+}
+
+/** Schemas whose JSON form loses nothing, and their neighbours whose form does. */
+export const nearlyJsonSchemaAndValue = fc
+  .oneof(...[1, 2, 3].map((depth) => types(depth, nearlyJsonLeaves, nearlyJsonContainers)))
+  .chain(withValue)
 
 /** A value as plain data. A comparison of instances would miss private fields, and see caches. */
 export const contentsOf = (value) => {

@@ -10,10 +10,13 @@ export class Annotated {
   readonly value: unknown
   /** Undefined if the value needs none, or if its sender writes none. */
   readonly notes: unknown
+  /** True if its sender has found that JSON keeps the value, which saves a second walk. */
+  readonly isJson: boolean
 
-  constructor(value: unknown, notes?: unknown) {
+  constructor(value: unknown, notes?: unknown, isJson = false) {
     this.value = value
     this.notes = notes
+    this.isJson = isJson
   }
 }
 

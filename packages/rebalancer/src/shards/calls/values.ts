@@ -49,7 +49,8 @@ const errorsMark = Buffer.from("\0coterie:errors:1")
 
 /** Encodes a value. Throws when it cannot be copied, or is too large. */
 export const encodeValue = (value: unknown): Encoded => {
-  if (value instanceof Annotated && value.notes === undefined) return encodeValue(value.value)
+  if (value instanceof Annotated && value.notes === undefined)
+    return (value.isJson ? withinLimit(JSON.stringify(value.value)) : undefined) ?? encodeValue(value.value)
   if (roomAfter(value, smallSize) >= 0) return JSON.stringify(value)
   const encoded =
     value instanceof Annotated ? (stringifyWithNotes(value) ?? serializeWithNotes(value)) : serializeWhole(value)
@@ -57,12 +58,11 @@ export const encodeValue = (value: unknown): Encoded => {
   throw new RangeError(`it has ${encoded.length} bytes, and the limit is 16 MiB`)
 }
 
-const stringifyWithNotes = ({ notes, value }: Annotated): string | undefined => {
-  if (!isJson(value) || !isJson(notes)) return undefined
-  const text = `${JSON.stringify(value)}\n${JSON.stringify(notes)}`
-  // A character takes up to 3 bytes, in either format.
-  return 3 * text.length <= encodedBytesMax ? text : undefined
-}
+const stringifyWithNotes = ({ notes, value }: Annotated): string | undefined =>
+  isJson(value) && isJson(notes) ? withinLimit(`${JSON.stringify(value)}\n${JSON.stringify(notes)}`) : undefined
+
+/** A character takes up to 3 bytes, in either format. */
+const withinLimit = (text: string): string | undefined => (3 * text.length <= encodedBytesMax ? text : undefined)
 
 /** The same value with its notes in V8's format, which is how a call carries them as a message. */
 export const withoutJsonNotes = (encoded: Encoded): Encoded =>

@@ -3,14 +3,17 @@
  *
  * A value travels in its schema's encoded form, so a `Date` or a `bigint` arrives as such at a process that has no
  * schema. But an `Option` or a `Duration` is an instance of a class in that form too, and would not survive the copy.
- * `exactForm.ts` says how a value that contains one travels.
+ * Such a value travels in the schema's JSON form, with notes (`exactForm.ts`) unless that is lossless
+ * (`losslessJson.ts`).
  */
 import { Exit, Predicate, Result, Schema, SchemaAST, SchemaIssue } from "effect"
 
 import { Annotated } from "../calls/Annotated.ts"
 import { describeThrown, isJson } from "../calls/values.ts"
+import { compileSchema } from "./compileSchema.ts"
 import { fieldInEmptyPart, hasEmptyPart } from "./emptySchemas.ts"
 import { annotate, CannotTravel, restore } from "./exactForm.ts"
+import { hasLosslessInstances, lacksOnlyInstances } from "./losslessJson.ts"
 
 /** The type of a message that no schema checks. */
 export interface Unchecked<A> {
@@ -43,25 +46,36 @@ export const messageCodec = (
   if (type === undefined || !("ast" in type)) return unchanged
   const json = Schema.toCodecJson(type)
   const encodedAst = SchemaAST.toEncoded(type.ast)
-  const encode = Schema.encodeSync(type, options)
-  const decode = Schema.decodeResult(type, decoding)
-  const encodeJson = Schema.encodeResult(json, options)
-  const decodeJson = Schema.decodeUnknownResult(json, decoding)
+  const isLossless = hasLosslessInstances(type.ast)
+  const encode = compileSchema(SchemaAST.flip(type.ast), options)
+  const decode = compileSchema(type.ast, decoding)
+  const encodeJson = compileSchema(SchemaAST.flip(json.ast), options)
+  const decodeJson = compileSchema(json.ast, decoding)
+  // From the encoded form, so that the user's transformations and checks run once.
+  const toJson = compileSchema(SchemaAST.flip(Schema.toCodecJson(Schema.toEncoded(type)).ast), { disableChecks: true })
+  const [decodeUsual, decodeOther] = isLossless ? [decodeJson, decode] : [decode, decodeJson]
   return {
     encode: (value) => {
-      const encoded = encode(value)
-      if (isJson(encoded)) return new Annotated(encoded)
-      return annotate(encoded, encodedAst, () => Result.getSuccess(encodeJson(value)))
+      const encoded = orThrow(encode(value))
+      if (isJson(encoded)) return new Annotated(encoded, undefined, true)
+      if (!isLossless || !lacksOnlyInstances(encoded))
+        return annotate(encoded, encodedAst, () => Result.getSuccess(encodeJson(value)))
+      const sent = orThrow(toJson(encoded))
+      return new Annotated(sent, undefined, isJson(sent))
     },
     decode: (given) => {
       const sent = asAnnotated(given)
-      if (sent.notes !== undefined) return Result.getOrThrow(decode(restore(sent, encodedAst)))
-      const decoded = decode(sent.value)
+      if (sent.notes !== undefined) return orThrow(decode(restore(sent, encodedAst)))
+      const decoded = decodeUsual(sent.value)
       if (Result.isSuccess(decoded)) return decoded.success
-      // From a process without a schema.
-      return Result.getOrThrowWith(decodeJson(sent.value), () => decoded.failure)
+      return Result.getOrElse(decodeOther(sent.value), () => orThrow(decoded))
     }
   }
+}
+
+const orThrow = (result: Result.Result<unknown, SchemaIssue.Issue>): unknown => {
+  if (Result.isFailure(result)) throw new Schema.SchemaError(result.failure)
+  return result.success
 }
 
 /**

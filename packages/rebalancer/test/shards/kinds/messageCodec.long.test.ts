@@ -2,17 +2,19 @@
 import { deserialize, serialize } from "node:v8"
 
 import { assert, describe, it } from "@effect/vitest"
-import { DateTime, Effect, Option, Redacted, Result, Schema, SchemaTransformation, Stream } from "effect"
+import { DateTime, Effect, Option, Redacted, Result, Schema, SchemaParser, SchemaTransformation, Stream } from "effect"
 import * as fc from "fast-check"
 
 import { ShardKind } from "../../../src/index.ts"
 import { readRequest, writeRequest } from "../../../src/shards/calls/callMessages.ts"
 import { decodeAnnotated, decodeValue, encodeValue, withoutJsonNotes } from "../../../src/shards/calls/values.ts"
+import { compileSchema } from "../../../src/shards/kinds/compileSchema.ts"
 import { survivesCopy } from "../../../src/shards/kinds/exactForm.ts"
-import { messageCodec } from "../../../src/shards/kinds/messageCodec.ts"
+import { hasLosslessInstances } from "../../../src/shards/kinds/losslessJson.ts"
+import { describeMismatch, messageCodec, requestCodec } from "../../../src/shards/kinds/messageCodec.ts"
 import { bare, BareShards } from "../../support/BareShards.ts"
 import { ownerAndCaller } from "../../support/ownerAndCaller.ts"
-import { contentsOf, schemaAndValue } from "../../support/schemasAndValues.ts"
+import { contentsOf, nearlyJsonSchemaAndValue, schemaAndValue } from "../../support/schemasAndValues.ts"
 
 const kindOf = (request, reply = request, options = {}) =>
   ShardKind.make({
@@ -240,6 +242,83 @@ const withoutKind = (schema) => {
     }
   }
 }
+
+describe("a message whose JSON form is lossless", () => {
+  it("arrives unchanged without notes, whichever form its reader tries first", () =>
+    fc.assert(
+      fc.property(nearlyJsonSchemaAndValue, ({ schema, value }) => {
+        fc.pre(hasLosslessInstances(schema.ast))
+        const expected = contentsOf(roundTrip(schema, value))
+        const sent = decodeValue(encodeValue(messageCodec(schema).encode(value)))
+        const plain = withoutKind(schema)
+        assert.deepStrictEqual(contentsOf(sent), contentsOf(deserialize(plain.write(value))))
+        assert.deepStrictEqual(contentsOf(messageCodec(schema).decode(sent)), expected)
+        assert.deepStrictEqual(contentsOf(requestCodec(schema).decode(sent)), expected)
+        assert.deepStrictEqual(contentsOf(plain.read(serialize(sent))), expected)
+      }),
+      { numRuns: 500 }
+    ))
+
+  const Booking = Schema.Union([
+    Schema.TaggedStruct("Book", { at: Schema.DateTimeUtc, price: Schema.Number, note: Schema.optional(Schema.String) }),
+    Schema.TaggedStruct("Cancel", { reason: Schema.Option(Schema.Literals(["ill", "late"])) })
+  ])
+
+  it("has no notes, also with tagged unions, optional fields and numbers", () => {
+    const sent = encodeValue(messageCodec(Booking).encode({ _tag: "Book", at, price: 7, note: "aisle" }))
+    assert.strictEqual(sent, `{"_tag":"Book","at":"1970-01-01T00:00:00.000Z","price":7,"note":"aisle"}`)
+  })
+
+  it("keeps undefined apart from null for a release whose field takes both", () => {
+    const Older = Schema.Struct({ ...Update.fields, nickname: Schema.optional(Schema.String), since: Schema.Null })
+    const Newer = Schema.Struct({ ...Update.fields, since: Schema.Null })
+    const message = { ...update, since: null }
+    const sent = decodeAnnotated(encodeValue(messageCodec(Older).encode(message)))
+    assert.deepStrictEqual(contentsOf(messageCodec(Newer).decode(sent)), contentsOf(message))
+  })
+
+  it("is refused for the field that is wrong, and not for its instances", () => {
+    const sent = { _tag: "Book", at: updateAsJson.at, price: 1, note: 7 }
+    const refusal = Result.try(() => requestCodec(Booking).decode(sent))
+    assert.include(describeMismatch(refusal.failure), `at ["note"]`)
+  })
+})
+
+const outcomeOf = (parse, value) =>
+  Result.match(
+    Result.try(() => Result.getOrThrowWith(parse(value), (issue) => new Schema.SchemaError(issue))),
+    { onSuccess: contentsOf, onFailure: String }
+  )
+
+describe("the compiled schema of a message", () => {
+  it("takes and refuses what the user's schema does, with the same words", () => {
+    const any = fc.oneof(schemaAndValue, nearlyJsonSchemaAndValue)
+    return fc.assert(
+      fc.property(any, any, fc.constantFrom("ignore", "error"), ({ schema, value }, other, onExcessProperty) => {
+        const options = { onExcessProperty }
+        const compiled = compileSchema(schema.ast, options)
+        const interpreted = SchemaParser.decodeUnknownResult(schema, options)
+        const encoded = Schema.encodeSync(schema)(value)
+        for (const sent of [encoded, other.value, { ...encoded, b: other.value }, { ...encoded, c: 1 }])
+          assert.deepStrictEqual(outcomeOf(compiled, sent), outcomeOf(interpreted, sent))
+      }),
+      { numRuns: 300 }
+    )
+  })
+
+  it("leaves the user's own schema as it is, so its checks run once", () => {
+    let checks = 0
+    const Seat = Schema.Struct({ row: Schema.Int.check(Schema.makeFilter((row) => (checks++, row > 0))) })
+    const Seats = Schema.Struct({ seat: Seat, next: Schema.optionalKey(Schema.suspend(() => Seats)) })
+    const codec = messageCodec(Seats)
+    codec.decode(codec.encode({ seat: { row: 1 }, next: { seat: { row: 2 } } }))
+    assert.throws(() => codec.decode({ seat: { row: 1 }, next: { seat: { row: 0 } } }))
+    checks = 0
+    assert.throws(() => Schema.decodeSync(Seat)({ row: 0 }))
+    assert.throws(() => Schema.encodeSync(Seats)({ seat: { row: 0 } }))
+    assert.strictEqual(checks, 2)
+  })
+})
 
 const writtenAs = (is, text) =>
   Schema.declare(is, {
