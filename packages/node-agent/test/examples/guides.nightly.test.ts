@@ -20,7 +20,7 @@ import { Overrides } from "@coterie/node-agent/features/drain/Overrides"
 import { fencedDispatcher, rebalancer } from "@coterie/node-agent/features/rebalancer"
 import { shards } from "@coterie/node-agent/features/shards"
 import { TestCluster } from "@coterie/node-agent/testing"
-import { expect, it, onTestFinished, vi } from "@effect/vitest"
+import { assert, expect, it, onTestFinished, vi } from "@effect/vitest"
 import { Clock, Effect, Layer, Redacted, Schema } from "effect"
 
 import { agent as backups } from "../../../../examples/backups/agent.ts"
@@ -110,8 +110,8 @@ it("the greeter has a key, a command and a line in the status", async () =>
 it("work in whileLeading follows the leader, and Overrides tells every agent of a drain", () => {
   const working = new Set()
   const work = ({ node }) =>
-    AgentElection.use(({ whileLeading }) =>
-      whileLeading(
+    AgentElection.use((agents) =>
+      agents.whileLeading(
         Effect.sync(() => working.add(node.id)).pipe(
           Effect.andThen(Effect.never),
           Effect.ensuring(Effect.sync(() => working.delete(node.id)))
@@ -136,7 +136,7 @@ it("work in whileLeading follows the leader, and Overrides tells every agent of 
 it("findings are read every 3 s and for each status, and a problem that lasts is an event", () => {
   const times = []
   const read = Effect.map(Clock.currentTimeMillis, (now) => (times.push(now), { problems: ["it is broken"] }))
-  const agent = makeAgent([mine(() => Status.use(({ reportProblems }) => reportProblems("mine", { read })))])
+  const agent = makeAgent([mine(() => Status.use((status) => status.reportProblems("mine", { read })))])
   return TestCluster.run({ agent, ...alone }, function* (cluster) {
     expect(yield* cluster.events("a")).not.toContainEqual(expect.objectContaining({ notice: "TroubleBegan" }))
     yield* cluster.advance("7 seconds")
@@ -196,7 +196,7 @@ it("an agent moves the leader of the engine ledger", async () =>
 
 it("an agent reports the rule of the engine shelf", async () => {
   const members = { a: "127.0.0.1:1", b: "127.0.0.1:2" }
-  using _ = vi
+  using fetched = vi
     .spyOn(globalThis, "fetch")
     .mockImplementation(async (url) =>
       Response.json(url === `http://${members.a}` ? { shelf: "a", members } : { shelf: "b", members: { b: members.b } })
@@ -208,6 +208,7 @@ it("an agent reports the rule of the engine shelf", async () => {
       Effect.map(cluster.status("a"), ({ problems }) => problems.join().includes("b does not list a"))
     )
   })
+  expect(fetched).toHaveBeenCalledWith(`http://${members.b}`, expect.anything())
 })
 
 it.effect("the bank's entities keep their state through a drain and a crash of agents", () =>
@@ -222,7 +223,7 @@ it.effect("the bank's entities keep their state through a drain and a crash of a
     yield* cluster.run("a", ann.Deposit({ id: "d1", amount: 100 }))
     yield* succeed(cluster, "a", "drain b --wait")
     yield* cluster.crash("a")
-    expect(yield* cluster.run("b", ann.Balance())).toBe(100)
+    assert.strictEqual(yield* cluster.run("b", ann.Balance()), 100)
   })
 )
 
@@ -246,12 +247,8 @@ it.effect("the rebalancer moves the shards of kv off a drained agent", () =>
       Router.use(({ put }) => put("key", "value"))
     )
     yield* succeed(cluster, "a", "drain b --wait")
-    expect(owners()).toBe("a,c")
-    expect(
-      yield* cluster.run(
-        "b",
-        Router.use(({ get }) => get("key"))
-      )
-    ).toMatchObject({ value: "value" })
+    assert.strictEqual(owners(), "a,c")
+    const read = Router.use(({ get }) => get("key"))
+    assert.include(yield* cluster.run("b", read), { value: "value" })
   }).pipe(Effect.provide(Store.layer(":memory:")))
 )
