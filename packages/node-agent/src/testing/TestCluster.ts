@@ -86,11 +86,14 @@ const temporaryFolder = Effect.acquireRelease(
 
 const fail = (message: string) => Effect.die(new Error(`TestCluster: ${message}`))
 
+const checkAgent = (agent: unknown) =>
+  Predicate.hasProperty(agent, "features") ? Effect.void : fail("agent must be the result of makeAgent")
+
 const make = Effect.fnUntraced(function* <F extends Feature>(
   input: TestClusterOptions<F>
 ): Effect.fn.Return<TestCluster<F>, AgentFailed | ConfigInvalid, Scope.Scope> {
   const options = yield* checkOptions("TestCluster", ClusterOptions, input, ["agent", "config", "parts"])
-  if (!Predicate.hasProperty(input.agent, "features")) return yield* fail("agent must be the result of makeAgent")
+  yield* checkAgent(input.agent)
   const layout = { ...options, folder: yield* temporaryFolder }
   const { hold, idle } = yield* watchRealWork
 
@@ -191,6 +194,7 @@ const make = Effect.fnUntraced(function* <F extends Feature>(
       ) as Effect.Effect<ReadonlyArray<AnyEvent & Fields>>,
     install: Effect.fnUntraced(function* (node, release) {
       yield* refuseUnknown("TestCluster.install", ["agent", "config"], release)
+      yield* checkAgent(release.agent ?? input.agent)
       const { install } = yield* machineOf(node)
       install(release)
     })

@@ -62,7 +62,7 @@ const untilOk = (cluster, node) => cluster.until(Effect.map(cluster.status(node)
 
 const succeed = Effect.fnUntraced(function* (cluster, node, line) {
   const { exitCode, stderr, stdout } = yield* cluster.command(node, line)
-  expect(exitCode, `${line}: ${stdout}${stderr}`).toBe(0)
+  assert.strictEqual(exitCode, 0, `${line}: ${stdout}${stderr}`)
   return stdout
 })
 

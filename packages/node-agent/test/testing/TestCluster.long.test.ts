@@ -137,6 +137,7 @@ describe("a test cluster of agents", () => {
         yield* step(cluster)
       })
     await expect(attempt({ agent: [members] })).rejects.toThrow("the result of makeAgent")
+    await expect(attempt({}, ({ install }) => install("a", { agent: {} }))).rejects.toThrow("the result of makeAgent")
     await expect(attempt({ config: { election: { leese: "1s" } } })).rejects.toThrow("election.leese")
     await expect(attempt({ parts: () => ({ engine: 1 }) })).rejects.toThrow("parts.engine")
     await expect(attempt({}, (cluster) => cluster.status("x"))).rejects.toThrow("there is no node x")
