@@ -96,6 +96,16 @@ describe("an agent's command line", () => {
       assert.notMatch((await callProgram(`${name} --help`, root)).out, /(^|\s)coterie [a-z]/)
   })
 
+  it.live("leaves its user's settings as they are when it prints them", () =>
+    Effect.gen(function* () {
+      const file = join(yield* temporaryFolder, "keeper.yaml")
+      yield* Effect.promise(() => writeFile(file, "cluster: test\nnode: { id: n1, tags: { note: coterie status } }"))
+      const root = commandLine([], { name: "keeper" })
+      const { out } = yield* Effect.promise(() => callProgram(`config show -c ${file}`, root))
+      assert.include(out, "coterie status")
+    })
+  )
+
   it.live("calls the program by its name in the findings of its agent", () =>
     Effect.gen(function* () {
       const finding = { code: "mine.off", level: "problem", members: [], summary: "off", remedy: "run coterie reload" }

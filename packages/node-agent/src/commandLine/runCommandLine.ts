@@ -21,7 +21,7 @@ export const runCommandLine = Effect.fnUntraced(function* (root: Root, args: Rea
   let hasPrinted = false as boolean
   const noteMissing = makeNotes(root, (note) => console.error(note))
   const named = (word: unknown) => (Predicate.isString(word) ? withProgramName(word, root.name) : word)
-  const printsUsersData = isUsersCommand(root, args)
+  const printsUsersData = wantsJson(args) || printsData(root, args)
   const own: Partial<Console.Console> = {
     log: (...words: ReadonlyArray<unknown>) => {
       hasPrinted = true
@@ -58,11 +58,14 @@ export const runCommandLine = Effect.fnUntraced(function* (root: Root, args: Rea
   return code
 })
 
-/** What a feature's own command prints may be data, which must stay as it is. */
-const isUsersCommand = (root: Root, args: ReadonlyArray<string>): boolean => {
+/** These print rows, keys, settings or reasons that users have written. */
+const dataCommands: ReadonlySet<string> = new Set(["config", "entities", "entity", "events", "sql"])
+
+/** Data must stay as it is, and a feature's own command may print some too. */
+const printsData = (root: Root, args: ReadonlyArray<string>): boolean => {
   const names = new Set(root.subcommands.flatMap(({ commands }) => commands.map(({ name }) => name)))
   const command = args.find((word) => names.has(word))
-  return command !== undefined && !builtInCommands.has(command)
+  return command !== undefined && (dataCommands.has(command) || !builtInCommands.has(command))
 }
 
 /**

@@ -13,7 +13,7 @@ import { readBounded } from "./files/readBounded.ts"
 import type { RuntimeConfig } from "./runtimeConfig.ts"
 import { decodeConfig } from "./sources/decodeConfig.ts"
 import { overrideFromEnvironment } from "./sources/environment.ts"
-import { type ConfigProblem, emptyTree, type Origin } from "./sources/SourceTree.ts"
+import { type ConfigProblem, emptyTree, type Origin, type SourceTree } from "./sources/SourceTree.ts"
 import { readYaml } from "./sources/yamlDocument.ts"
 
 const fileBytesMax = 256 * 1024

@@ -1,6 +1,6 @@
 /**
  * Messages are written for `coterie`, also those of the libraries and of other agents. A custom agent puts its own name
- * in where a text leaves it: in a command's output, in a finding and in the log.
+ * in where a text leaves it: in a command's sentences, in a finding and in the message of a log line.
  */
 import { featureOfCommand } from "./missingCommands.ts"
 

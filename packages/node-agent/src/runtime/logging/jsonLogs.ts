@@ -62,11 +62,7 @@ export const jsonLogs = (config: RuntimeConfig, output?: DestinationStream): Lay
       onDrop,
       onRecovery: (lines) => log.warn({ ...identity(config), event: "log.dropped", lines }, "log lines were lost")
     })
-    const program = JSON.stringify(yield* ProgramName).slice(1, -1)
-    // An audit line quotes what an operator has sent.
-    const add = (line: string) =>
-      isAudit(line) ? queue.add(line, "audit") : queue.add(withProgramName(line, program), "other")
-    const log = makePino(config, output ?? { write: add })
+    const log = makePino(config, output ?? { write: (line) => queue.add(line, isAudit(line) ? "audit" : "other") })
     yield* Effect.addFinalizer(() => Effect.promise(() => queue.flush(flushMillis)))
     yield* onReload(({ telemetry }) => Effect.succeed(Effect.sync(() => void (log.level = telemetry.log.level))))
     return makeLogger(config, log, onDrop)
@@ -121,7 +117,7 @@ const makeLogger = (config: RuntimeConfig, log: Pino, onDrop: (kind: LineKind) =
         return []
       })
       if (cause.reasons.length > 0) fields["err"] = describeCause(cause)
-      log[pinoLevels[logLevel]](fields, words.join(" "))
+      log[pinoLevels[logLevel]](fields, withProgramName(words.join(" "), fiber.getRef(ProgramName)))
     } catch {
       // A value that cannot be printed must not end the fiber that logs it.
       onDrop(fields["event"] === "audit" ? "audit" : "other")
