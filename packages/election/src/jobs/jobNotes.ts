@@ -3,9 +3,9 @@
  * runs ended.
  */
 import { logSeldom } from "@coterie/membership/internal/logSeldom"
-import { Effect, Schema } from "effect"
+import { Effect, Option, Schema } from "effect"
 
-import { type Holder, LeaseStore, type LeaseStoreError } from "../stores/LeaseStore.ts"
+import { type Holder, type Kept, LeaseStore, type LeaseStoreError } from "../stores/LeaseStore.ts"
 import type { Runs } from "./core/runs.ts"
 import type { Tick } from "./core/ticks.ts"
 
@@ -78,5 +78,15 @@ export const readTicks = reader<{ readonly ticks: ReadonlyArray<Tick> }>("jobs",
   ticks: []
 })
 
+const OutcomesText = Schema.fromJsonString(OutcomesNote)
+
 /** Reads the last runs of the job whose lease has this name. */
-export const readRuns = reader<Runs>("outcomes", Schema.fromJsonString(OutcomesNote), { recent: [] })
+export const readRuns = reader<Runs>("outcomes", OutcomesText, { recent: [] })
+
+/** A job's notes with only the runs that its status shows. The version stays, so a holder's next write still succeeds. */
+export const withoutEarlierRuns = (notes: Kept["notes"]): Kept["notes"] => {
+  const { outcomes } = notes
+  const runs = outcomes && Option.getOrUndefined(Schema.decodeOption(OutcomesText)(outcomes.text))
+  if (outcomes === undefined || runs === undefined) return notes
+  return { ...notes, outcomes: { ...outcomes, text: JSON.stringify({ ...runs, recent: runs.recent.slice(-1) }) } }
+}

@@ -12,9 +12,10 @@ import { Clock, Effect, Record, Schema } from "effect"
 import { ProtocolViolation, Unavailable } from "../ConsensusGroups.ts"
 import { Election } from "../Election.ts"
 import { askLeader, NoLeader } from "../leadership/askLeader.ts"
+import { holdNote, writeTimeout } from "../note/holdNote.ts"
+import type { LeaderNote } from "../note/LeaderNote.ts"
 import { type Kept, LeaseStoreError, nothingKept, storeOver } from "../stores/LeaseStore.ts"
-import { holdNote, writeTimeout } from "./holdNote.ts"
-import type { LeaderNote } from "./LeaderNote.ts"
+import { withoutEarlierRuns } from "./jobNotes.ts"
 
 /** A later version may only add fields that are safe to lose. */
 const Value = Schema.Struct({
@@ -43,22 +44,39 @@ const bytesMax = 32_768
 /** A full note forgets the names that have not changed for this long, such as those of removed jobs. */
 const unusedMillis = 32 * 86_400_000
 
-const pack = (entries: Entries): string => deflateRawSync(JSON.stringify(entries)).toString("base64")
-
 const unpack = (text: string): Effect.Effect<Entries, ProtocolViolation> =>
   Effect.try({
     try: () => (text === "" ? {} : decodeEntries(inflateRawSync(Buffer.from(text, "base64")).toString())),
     catch: (cause) => new ProtocolViolation({ detail: `the leader's note holds no leases: ${String(cause)}` })
   })
 
+/** A note's text with what it holds. */
+interface Packed {
+  readonly text: string
+  readonly entries: Entries
+}
+
+const packIfFits = (entries: Entries): Packed | undefined => {
+  const text = deflateRawSync(JSON.stringify(entries)).toString("base64")
+  return text.length <= bytesMax ? { text, entries } : undefined
+}
+
+/**
+ * A full note refuses even a renewal, and so stops every job. It first drops the jobs' earlier runs, whose errors can
+ * take most of its room.
+ */
 const withEntry = Effect.fnUntraced(function* (entries: Entries, name: string, revision: Revision) {
   const nowMillis = yield* Clock.currentTimeMillis
   const all = { ...entries, [name]: { ...revision, changedAtMillis: nowMillis } }
-  const whole = pack(all)
-  if (whole.length <= bytesMax) return whole
-  const inUse = Record.filter(all, ({ changedAtMillis }) => nowMillis - changedAtMillis < unusedMillis)
-  const text = pack(inUse)
-  if (text.length <= bytesMax) return text
+  const whole = packIfFits(all)
+  if (whole !== undefined) return whole
+  const brief = Record.map(all, (entry) => ({
+    ...entry,
+    value: { ...entry.value, notes: withoutEarlierRuns(entry.value.notes) }
+  }))
+  const inUse = Record.filter(brief, ({ changedAtMillis }) => nowMillis - changedAtMillis < unusedMillis)
+  const smaller = packIfFits(brief) ?? packIfFits(inUse)
+  if (smaller !== undefined) return smaller
   const detail = `the leader's note is full with ${Record.size(inUse)} leases; keep some of them in a store of their own`
   return yield* new Unavailable({ detail })
 })
@@ -87,8 +105,8 @@ export const leasesInNote = Effect.fnUntraced(function* (note: LeaderNote["Servi
   const election = yield* Election
   const calls = yield* PeerCalls
   const changeNote = yield* holdNote(note, () => Effect.void)
-  // Most requests only read, and find the text of the last request.
-  let last: { readonly text: string; readonly entries: Entries } | undefined
+  // A request usually finds the text that the last request has left.
+  let last: Packed | undefined
   const here = Effect.fnUntraced(function* ({ name, wanted }: Request) {
     let before: Revision = { version: 0, value: nothingKept }
     yield* changeNote(
@@ -96,7 +114,8 @@ export const leasesInNote = Effect.fnUntraced(function* (note: LeaderNote["Servi
         if (last?.text !== text) last = { text, entries: yield* unpack(text) }
         const { entries } = last
         before = (Object.hasOwn(entries, name) ? entries[name] : undefined) ?? before
-        return wanted?.version === before.version + 1 ? yield* withEntry(entries, name, wanted) : text
+        if (wanted?.version === before.version + 1) last = yield* withEntry(entries, name, wanted)
+        return last.text
       })
     )
     return before

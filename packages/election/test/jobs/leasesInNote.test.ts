@@ -6,7 +6,7 @@ import { Duration, Effect, Layer } from "effect"
 import { TestClock } from "effect/testing"
 
 import { Election, LeaderLease, LeaderNote, LeaseStore } from "../../src/index.ts"
-import { leasesInNote } from "../../src/note/leasesInNote.ts"
+import { leasesInNote } from "../../src/jobs/leasesInNote.ts"
 
 const lease = { term: 1, token: 1, check: Effect.void, remaining: Effect.succeed(Duration.infinity) }
 
@@ -34,6 +34,24 @@ describe("leases in the leader's note", () => {
       concurrency: 3
     })
     assert.deepStrictEqual(epochs.filter(Boolean), [1])
+  })
+
+  test("a note that is full of errors drops the jobs' earlier runs, and keeps their last", function* (leases) {
+    const names = Array.from({ length: 40 }, (_, index) => `job${index}`)
+    const failure = (id) => {
+      const error = randomBytes(150).toString("base64")
+      return { id, atMillis: 0, endedAtMillis: 0, durationMillis: 0, outcome: "failed", error }
+    }
+    for (const name of names) {
+      yield* leases.takeOver(name, claim("a"))
+      const text = JSON.stringify({ version: 1, recent: ["1", "2", "3", "4", "5"].map(failure) })
+      assert.isTrue(yield* leases.notes.write(name, "outcomes", { by: { holder: "a", epoch: 1 }, from: 0, text }))
+    }
+    const { recent } = JSON.parse((yield* leases.notes.read("job0", "outcomes")).text)
+    assert.deepStrictEqual(
+      recent.map(({ id }) => id),
+      ["5"]
+    )
   })
 
   test("a full note refuses more, until it may forget the leases that nothing has used for 32 days", function* (leases) {
