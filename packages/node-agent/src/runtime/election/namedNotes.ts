@@ -17,6 +17,7 @@ export const trackNotes = <E, R>(layerOf: (name: string) => Layer.Layer<LeaderNo
   const tracked = Effect.fnUntraced(function* (name: string) {
     const { open } = Context.get(yield* Layer.build(layerOf(name)), LeaderNote)
     openedIn.set(name, undefined)
+    yield* Effect.addFinalizer(() => Effect.sync(() => openedIn.delete(name)))
     return LeaderNote.of({
       open: Effect.tap(open, () => Effect.map(Effect.service(LeaderLease), ({ term }) => openedIn.set(name, term)))
     })

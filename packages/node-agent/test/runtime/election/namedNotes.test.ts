@@ -17,3 +17,11 @@ it.effect("the voters may change only once the leader has opened every note in i
     assert.deepStrictEqual([areOpenIn(1), areOpenIn(2)], [true, false])
   })
 )
+
+it.effect("a change of the voters waits for a note only until the note's scope closes", () =>
+  Effect.gen(function* () {
+    const { areOpenIn, layer } = trackNotes(() => LeaderNote.layerMemory)
+    assert.isFalse(yield* Effect.scoped(Effect.map(Layer.build(layer("limits")), () => areOpenIn(1))))
+    assert.isTrue(areOpenIn(1))
+  })
+)
