@@ -18,7 +18,9 @@ import { ShardCluster } from "@coterie/rebalancer/ShardCluster"
 import { Context, Effect, Layer, ManagedRuntime } from "effect"
 
 import { defineFeature, makeAgent } from "../../src/compose.ts"
+import { drain } from "../../src/features/drain/feature.ts"
 import { lease as leaseFeature } from "../../src/features/lease/feature.ts"
+import { scheduledJobs } from "../../src/features/scheduledJobs/feature.ts"
 import { beatUntil, job, kinds, name, promiseCalls, promiseShards, task } from "./service.ts"
 
 const urlOf = (port) => `http://127.0.0.1:${port}`
@@ -43,17 +45,19 @@ const placeOf = (spec) => ({
 const jobsOf = (spec) => ({ name, self: spec.self, lease: spec.lease, store: storeOf(spec) })
 
 /** The service with Effect, on the cluster that `onCluster` gives it. */
-const withEffect = (onCluster) => async (spec, note) => {
-  const { callsIn, layer } = kinds(spec, note)
-  const jobs = spec.hasJob ? Layer.provide(job(note), ScheduledJobs.layer(jobsOf(spec))) : Layer.empty
-  let calls
-  const service = Layer.tap(Layer.mergeAll(layer, task(spec, note), jobs), (own) =>
-    Effect.map(Effect.context(), (context) => (calls = callsIn(Context.merge(context, own))))
-  )
-  const runtime = ManagedRuntime.make(onCluster(service, spec))
-  await runtime.runPromise(Effect.void)
-  return { calls, stop: () => runtime.dispose() }
-}
+const withEffect =
+  (onCluster, runnerOf = (spec) => ScheduledJobs.layer(jobsOf(spec))) =>
+  async (spec, note) => {
+    const { callsIn, layer } = kinds(spec, note)
+    const jobs = spec.hasJob ? Layer.provide(job(note), runnerOf(spec)) : Layer.empty
+    let calls
+    const service = Layer.tap(Layer.mergeAll(layer, task(spec, note), jobs), (own) =>
+      Effect.map(Effect.context(), (context) => (calls = callsIn(Context.merge(context, own))))
+    )
+    const runtime = ManagedRuntime.make(onCluster(service, spec))
+    await runtime.runPromise(Effect.void)
+    return { calls, stop: () => runtime.dispose() }
+  }
 
 const composed = (spec) => {
   const { extra, lease, ports, self } = spec
@@ -75,7 +79,7 @@ const composed = (spec) => {
 
 const inAgent = (service, spec) => {
   const feature = defineFeature({ name, layer: () => service })
-  const agent = makeAgent([leaseFeature, feature])
+  const agent = makeAgent([leaseFeature, ...(spec.hasJob ? [drain, scheduledJobs] : []), feature])
   const config = agent.configFrom({
     cluster: name,
     node: { id: spec.self, stateFolder: join(spec.folder, "agents") },
@@ -127,5 +131,5 @@ export const programs = {
   },
   ShardCluster: withEffect((service, spec) => Layer.provide(service, ShardCluster.layer(placeOf(spec)))),
   layers: withEffect((service, spec) => Layer.provide(service, composed(spec))),
-  agent: withEffect(inAgent)
+  agent: withEffect(inAgent, () => Layer.empty)
 }
