@@ -13,7 +13,7 @@ import {
 } from "@coterie/node-agent/compose"
 import { drain } from "@coterie/node-agent/features/drain"
 import { members } from "@coterie/node-agent/features/members"
-import { scheduledJobs } from "@coterie/node-agent/features/scheduledJobs"
+import { CronExpression, scheduledJobs } from "@coterie/node-agent/features/scheduledJobs"
 import { Effect, Layer, Schema } from "effect"
 import { Argument, Command } from "effect/cli"
 import { HttpApiEndpoint, HttpApiError, HttpApiGroup } from "effect/http-api"
@@ -80,7 +80,7 @@ const start = Effect.fn(function* (cron: string) {
 
 const backups = defineFeature({
   name: "backups",
-  config: { backups: { cron: withDefault(Schema.String, "0 3 * * *", "When to back up.") } },
+  config: { backups: { cron: withDefault(CronExpression, "0 3 * * *", "When to back up.") } },
   commands: [targetCommand],
   rules: async () => [backupFailed],
   layer: (config) => Layer.unwrap(start(config.backups.cron))

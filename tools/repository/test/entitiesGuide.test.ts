@@ -8,7 +8,7 @@ const guides = {
   "docs/developers/custom-agent.md": [
     "examples/backups/agent.ts",
     "examples/backups/main.ts",
-    "packages/node-agent/test/examples/backups.long.test.ts"
+    "packages/node-agent/test/examples/backups.e2e.test.ts"
   ],
   "docs/developers/entities.md": ["examples/webhooks/service.ts", testOf("webhooks"), "examples/webhooks/main.ts"],
   "docs/developers/own-tables.md": [

@@ -33,8 +33,10 @@ export type CommandsByTask = Readonly<Record<string, ReadonlyArray<string>>>
 export const commandLine = (
   features: ReadonlyArray<Feature>,
   {
-    description = "Keeps the leaders, slots and shards of a cluster well placed, and shows why",
     name: program = "coterie",
+    description = program === "coterie"
+      ? "Keeps the leaders, slots and shards of a cluster well placed, and shows why"
+      : `Runs the agent ${program}, and shows its state`,
     version = ownVersion
   }: Program = {},
   byTask: CommandsByTask = {}

@@ -26,7 +26,15 @@ import { runCommand } from "./runCommand.ts"
 import { testAgent } from "./testAgent.ts"
 import { addressIn, testConfig } from "./testConfig.ts"
 
-type Settings<F> = Partial<ConfigInput<ConfigSchema<F>>>
+/** Any key may be missing, because the cluster sets some, and a `_file` key stands for its secret. */
+type Optional<Keys> =
+  Keys extends ReadonlyArray<unknown>
+    ? Keys
+    : Keys extends object
+      ? { readonly [Key in keyof Keys]?: Optional<Keys[Key]> }
+      : Keys
+
+type Settings<F> = Optional<ConfigInput<ConfigSchema<F>>> & object
 
 /** Describes the agents of a test cluster. */
 export interface TestClusterOptions<F> extends Omit<NodesOptions<never, never, never>, "layer"> {

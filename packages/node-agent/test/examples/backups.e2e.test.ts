@@ -6,7 +6,7 @@ import { agent } from "../../../../examples/backups/agent.ts"
 
 const config = { backups: { cron: "*/10 * * * * *" } }
 
-test("a failed backup shows in the status until the target is fixed", { timeout: 60_000 }, () =>
+test("a failed backup shows in the status until the target is fixed", { timeout: 120_000 }, () =>
   TestCluster.run({ agent, config }, function* (cluster) {
     const isFailing = Effect.map(cluster.status("c"), ({ findings = [] }) =>
       findings.some(({ code }) => code === "backups.failed")

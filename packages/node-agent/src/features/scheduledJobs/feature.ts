@@ -1,6 +1,13 @@
 /** Runs the scheduled jobs of later features. Their leases and records are in a note of the agents' leader. */
+import { Cron, Result, Schema } from "effect"
+
 import { defineFeature } from "../../Feature.ts"
 import { jobsCommand } from "../jobs/commands.ts"
+
+/** The value of a key that is passed as a job's `cron`. With it, `config check` finds a malformed expression. */
+export const CronExpression = Schema.String.check(
+  Schema.makeFilter((text) => Result.isSuccess(Cron.parse(text)) || 'expected a cron expression, such as "0 3 * * *"')
+)
 
 /**
  * Provides `ScheduledJobs` on the agents' election, and adds `coterie jobs`. Needs `drain`, which waits for a running
