@@ -133,3 +133,4 @@ export {
 } from "./engines/members/core/MembersReading.ts"
 export { nextRemovalStep, type RemovalStep } from "./engines/members/core/nextRemovalStep.ts"
 export { type Blocker } from "./engines/members/core/removalBlockers.ts"
+export type { ShardCounts } from "./leadership/ShardCounts.ts"
