@@ -10,6 +10,7 @@ import { Command } from "effect/cli"
 import { HttpServerResponse } from "effect/http"
 import { HttpApiEndpoint, HttpApiGroup } from "effect/http-api"
 
+import { CliFailure } from "../src/cli/exit.ts"
 import { commandLine } from "../src/commandLine/commandLine.ts"
 import {
   AgentElection,
@@ -83,7 +84,7 @@ describe("an agent's command line", () => {
     const text = "run coterie status, and chown coterie /etc/coterie"
     const commands = [
       Command.make("get", {}, () => Console.log(text)),
-      Command.make("fail", {}, () => Effect.fail(new Error(text)))
+      Command.make("fail", {}, () => Effect.fail(new CliFailure({ code: 1, detail: text })))
     ]
     const root = commandLine([check, { name: "mine", commands }], { name: "keeper" })
     assert.strictEqual(

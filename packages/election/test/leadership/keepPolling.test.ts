@@ -1,3 +1,4 @@
+// @effect-diagnostics effectFnImplicitAny:off
 import { assert, it } from "@effect/vitest"
 import { Clock, Duration, Effect } from "effect"
 import { TestClock } from "effect/testing"

@@ -68,14 +68,10 @@ export const eventKindsOf = (
   features: ReadonlyArray<{ readonly name: string; readonly events?: () => Promise<ReadonlyArray<EventKind>> }>
 ): Effect.Effect<ReadonlyArray<EventKind>> =>
   Effect.forEach(features, ({ events, name }) =>
-    Effect.tryPromise({
-      try: async () => (await events?.()) ?? [],
-      catch: (thrown) => featureFailure(name, "failed to load its events", thrown)
-    })
-  ).pipe(
-    Effect.map((kinds) => kinds.flat()),
-    Effect.orDie
-  )
+    Effect.promise(async () => (await events?.()) ?? []).pipe(
+      Effect.catchDefect((thrown) => Effect.die(featureFailure(name, "failed to load its events", thrown)))
+    )
+  ).pipe(Effect.map((kinds) => kinds.flat()))
 
 /** The schema of the runtime's events and of these kinds. */
 export const eventSchema = (kinds: ReadonlyArray<EventKind>): Schema.Codec<AnyEvent, unknown> =>

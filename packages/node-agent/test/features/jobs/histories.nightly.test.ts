@@ -1,3 +1,4 @@
+// @effect-diagnostics effectFnImplicitAny:off missingEffectContext:off
 /** What docs/guarantees.md promises of jobs, for the feature `scheduledJobs` under seeded faults. */
 import { rmSync } from "node:fs"
 import { join } from "node:path"

@@ -1,3 +1,4 @@
+// @effect-diagnostics effectFnImplicitAny:off missingEffectContext:off
 /** What a feature gets from the agents' election: scheduled jobs, and a note for each document. */
 import { hash } from "node:crypto"
 

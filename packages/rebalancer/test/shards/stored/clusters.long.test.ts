@@ -1,3 +1,4 @@
+// @effect-diagnostics missingEffectContext:off
 /** The store tells clusters apart, however they were put together. */
 import { LeaseElection, LeaseStore } from "@coterie/election"
 import { HeartbeatMembership, SwimMembership } from "@coterie/membership"
