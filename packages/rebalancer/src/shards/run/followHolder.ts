@@ -34,16 +34,17 @@ export const followHolder = Effect.fnUntraced(function* (follower: Follower) {
   // The election reports problems with the store.
   const refresh = Effect.retry(secret.refresh, Schedule.spaced(retryAfter))
 
+  let lastHolder: string | undefined
+  const follow = (holder: string | undefined) => {
+    const isBack = holder === lastHolder
+    lastHolder = holder ?? lastHolder
+    return holder === undefined || holder === holders.self ? Effect.void : stayWith(holder, isBack, follower)
+  }
+
   yield* confirmed.pipe(
     Stream.switchMap(({ leader }) =>
       Stream.fromEffect(
-        Effect.all(
-          [
-            Effect.repeat(refresh, Schedule.spaced(lease)),
-            leader === undefined || leader === holders.self ? Effect.void : stayWith(leader, follower)
-          ],
-          { concurrency: 2 }
-        )
+        Effect.all([Effect.repeat(refresh, Schedule.spaced(lease)), follow(leader)], { concurrency: 2 })
       )
     ),
     Stream.runDrain,
@@ -75,8 +76,16 @@ const knockAt = (holder: string | undefined, { knock, self }: Follower): void =>
   if (leader !== undefined && leader.node !== self) knock(leader.address)
 }
 
-/** Joins the holder whenever it is not a living member. Warns once when that fails for longer than a lease. */
-const stayWith = Effect.fnUntraced(function* (holder: string, { lease, name, secret, self }: Follower) {
+/**
+ * Joins the holder whenever it is not a living member. Warns once when that fails for longer than a lease. A holder
+ * that `isBack` for a new term may have restarted, and then knows no member, although its predecessor still counts as
+ * alive.
+ */
+const stayWith = Effect.fnUntraced(function* (
+  holder: string,
+  isBack: boolean,
+  { lease, name, secret, self }: Follower
+) {
   const membership = yield* Membership
   const leader = holderAddress(holder)
   if (leader === undefined) return yield* Effect.logError(nameTaken("runShards", name, holder).message)
@@ -90,7 +99,7 @@ const stayWith = Effect.fnUntraced(function* (holder: string, { lease, name, sec
   const join = Effect.gen(function* () {
     const member = (yield* membership.members).find(({ id }) => id === node)
     // One that has left keeps the lease for another moment.
-    if (member?.state === "alive" || (member?.state === "left" && member.address === address))
+    if (member?.address === address && (member.state === "alive" || member.state === "left"))
       warnAtMillis = yield* nextWarning
     else yield* membership.join([address])
   })
@@ -99,6 +108,7 @@ const stayWith = Effect.fnUntraced(function* (holder: string, { lease, name, sec
     warnAtMillis = Infinity
     yield* Effect.logWarning(cannotJoin, { name, coordinator: node, address, reason: detail })
   })
+  if (isBack) yield* Effect.ignore(membership.join([address]))
   return yield* join.pipe(Effect.catch(warn), Effect.repeat(Schedule.spaced(retryAfter)))
 })
 
