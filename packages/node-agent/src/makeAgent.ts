@@ -4,7 +4,6 @@ import { Effect, type FileSystem, Layer, type Types } from "effect"
 
 import { AgentFailed } from "./AgentFailed.ts"
 import type { ApiServer } from "./api/ApiServer.ts"
-import { cacheCompiledCode } from "./cli/process/cacheCompiledCode.ts"
 import { commandLine, type Program } from "./commandLine/commandLine.ts"
 import { runMain } from "./commandLine/runMain.ts"
 import { configFromCode } from "./config/configFromCode.ts"
@@ -102,8 +101,6 @@ export function makeAgent(features: ReadonlyArray<Feature>): object {
       ),
     main: (program?: Program) => {
       assertKnown("main", ["name", "description", "version", "savesMemory"], program)
-      // Most of the runtime loads after this call.
-      cacheCompiledCode()
       runMain(commandLine(features, program), program)
     }
   }
