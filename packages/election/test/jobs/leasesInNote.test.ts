@@ -28,6 +28,11 @@ const test = (name, body) => it.effect(name, () => Effect.provide(LeaseStore.use
 
 const claim = (holder) => ({ from: undefined, holder, ttlMillis: 1000, epochMin: 1 })
 
+const failure = (id) => {
+  const error = randomBytes(150).toString("base64")
+  return { id, atMillis: 0, endedAtMillis: 0, durationMillis: 0, outcome: "failed", error }
+}
+
 describe("leases in the leader's note", () => {
   test("only one of several claims wins", function* ({ takeOver }) {
     const epochs = yield* Effect.forEach(["a", "b", "c"], (holder) => takeOver("constructor", claim(holder)), {
@@ -38,10 +43,6 @@ describe("leases in the leader's note", () => {
 
   test("a note that is full of errors drops the jobs' earlier runs, and keeps their last", function* (leases) {
     const names = Array.from({ length: 40 }, (_, index) => `job${index}`)
-    const failure = (id) => {
-      const error = randomBytes(150).toString("base64")
-      return { id, atMillis: 0, endedAtMillis: 0, durationMillis: 0, outcome: "failed", error }
-    }
     for (const name of names) {
       yield* leases.takeOver(name, claim("a"))
       const text = JSON.stringify({ version: 1, recent: ["1", "2", "3", "4", "5"].map(failure) })

@@ -34,7 +34,9 @@ type Optional<Keys> =
       ? { readonly [Key in keyof Keys]?: Optional<Keys[Key]> }
       : Keys
 
-type Settings<F> = Optional<ConfigInput<ConfigSchema<F>>> & object
+type Settings<F> = {
+  readonly [Section in keyof ConfigInput<ConfigSchema<F>>]?: Optional<ConfigInput<ConfigSchema<F>>[Section]>
+}
 
 /** Describes the agents of a test cluster. */
 export interface TestClusterOptions<F> extends Omit<NodesOptions<never, never, never>, "layer"> {
