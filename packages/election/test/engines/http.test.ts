@@ -12,7 +12,7 @@ import { afterEach, assert, beforeEach, describe, it, vi } from "@effect/vitest"
 import { Context, Deferred, Duration, Effect, Fiber, Layer, Redacted } from "effect"
 
 import { type HttpQuestion, makeEngineHttp } from "../../src/engines/EngineHttp.ts"
-import { isPrivateHost } from "../../src/engines/http/isPrivateHost.ts"
+import { isPrivateHost } from "../../src/engines/http/route.ts"
 import type { EngineTls } from "../../src/engines/optionFields.ts"
 import { LeaseStore } from "../../src/index.ts"
 import { layerEtcd } from "../../src/stores/etcd/etcd.ts"

@@ -2,7 +2,7 @@
  * Asks etcd members for their status, their list of members, their metrics, and a linearizable read that returns no
  * key. A member that is silent or has no leader is also asked for its cluster id at its peer port.
  */
-import { Duration, Effect, Fiber, Option, Result } from "effect"
+import { Duration, Effect, Fiber, Option, Record, Result, Schema } from "effect"
 
 import { type InspectOptions, Unavailable } from "../../ConsensusGroups.ts"
 import { isDowngrade } from "../core/isDowngrade.ts"
@@ -10,15 +10,15 @@ import { silenceOf } from "../core/silenceOf.ts"
 import { type EngineHooks, type EngineHttp, makeEngineHttp } from "../EngineHttp.ts"
 import { followGroups } from "../followGroups.ts"
 import { clusterView } from "../raft/core/clusterView.ts"
+import type { Answers } from "../raft/core/view/ClusterView.ts"
 import { originsAtPeerHosts } from "../raft/core/whomToAsk.ts"
 import { inspectGroups, type SurveyCluster } from "../raft/inspectGroups.ts"
 import type { Follow } from "../raft/RaftReader.ts"
-import type { ListedMember } from "../raft/RaftSurvey.ts"
+import type { LeaderReport, ListedMember } from "../raft/RaftSurvey.ts"
 import { makeSurveyCluster } from "../raft/surveyCluster.ts"
 import { etcdRangeCall } from "../reads/core/etcdReads.ts"
 import type { Reason } from "../transferLeadership.ts"
 import { askFlags, askHashes, hashCall } from "./askData.ts"
-import { askLeader } from "./askLeader.ts"
 import { explainsSilence, hasSlowDisk, hasStalled } from "./core/etcdMetrics.ts"
 import { lacksVote, type LinearizableRead, listedOf, stateOf, withoutStatus } from "./core/EtcdState.ts"
 import { isUnsureOfEtcd } from "./core/judgeEtcd.ts"
@@ -27,7 +27,7 @@ import { reasonOf } from "./driver.ts"
 import { type EtcdClient, type EtcdEndpoint, type EtcdRoute, makeEtcdClient } from "./EtcdClient.ts"
 import type { EtcdOptions } from "./EtcdOptions.ts"
 import type { EtcdMetrics, EtcdState, EtcdStatus, EtcdSurvey } from "./EtcdSurvey.ts"
-import { askPeerPortOf, findPeerPort, get, readMetrics } from "./peerPort.ts"
+import { askPeerPortOf, type Caller, findPeerPort, get, readMetrics } from "./peerPort.ts"
 import { decodeMembers, decodePeerList, decodeRangeHeader, decodeStatus } from "./replies.ts"
 import { makeWatchLinks } from "./watchLinks.ts"
 import { withGrpc } from "./withGrpc.ts"
@@ -262,3 +262,48 @@ const confirm = (client: Client, origin: string, timeout: Duration.Duration): Ef
           Effect.succeed({ isConfirmed: reasonOf(error)._tag === "Unauthorized", revision: undefined })
       })
     )
+
+const decodeVars = Schema.decodeUnknownEffect(
+  Schema.fromJsonString(
+    Schema.Struct({
+      "raft.status": Schema.Struct({
+        progress: Schema.Record(Schema.String, Schema.Struct({ match: Schema.Finite, state: Schema.String }))
+      })
+    })
+  )
+)
+
+/** Three heartbeats, by default. */
+const pause = Duration.millis(300)
+
+/**
+ * Asks the leader how far the members are, for those that do not say so themselves. It sends no credentials. Undefined
+ * if the leader does not respond in time.
+ */
+const askLeader = Effect.fnUntraced(
+  function* (
+    caller: Caller,
+    { first, origin }: Answers<EtcdState>,
+    ids: ReadonlyArray<string>,
+    timeout: Duration.Duration
+  ) {
+    const before = yield* readMetrics(caller, origin, timeout)
+    yield* Effect.sleep(pause)
+    const after = yield* readMetrics(caller, origin, timeout)
+    const vars = yield* decodeVars((yield* get(caller, origin, "/debug/vars", timeout)).body)
+    // A load balancer may pass each request to another member.
+    if (before === undefined || after === undefined || before.id !== first.id || after.id !== first.id) return undefined
+    return {
+      committed: first.log?.committed,
+      // A snapshot may take longer to fail than the pause, so failures count from the start of the inspection.
+      before: {
+        receivedBytes: before.receivedBytes,
+        failedSnapshots: (first.metrics ?? before).failedSnapshots
+      },
+      after,
+      members: Record.filter(vars["raft.status"].progress, (_, id) => ids.includes(id))
+    } satisfies LeaderReport
+  },
+  (asking, ...[, , , timeout]) => Effect.timeout(asking, timeout),
+  Effect.orElseSucceed(() => undefined)
+)

@@ -2,16 +2,16 @@
  * The way to a server: through the proxy that the environment names, but never for a server on this machine or in a
  * private network.
  */
+import { isIP } from "node:net"
 import process from "node:process"
 import type { ConnectionOptions } from "node:tls"
 
 import type { HttpFailure, PooledAnswer } from "@coterie/membership/internal/httpPool"
-import { lookup } from "@coterie/membership/internal/sharedLookup"
+import { addressesOf, lookup } from "@coterie/membership/internal/sharedLookup"
 import { Duration, Effect, Exit, RcRef } from "effect"
 import type { Dispatcher, Pool } from "undici"
 
 import { isInRanges } from "./isInRanges.ts"
-import { isPrivateHost } from "./isPrivateHost.ts"
 import type { Undici } from "./loadUndici.ts"
 
 /** A server, and TLS towards it. */
@@ -97,3 +97,28 @@ const openProxied = Effect.fnUntraced(function* (undici: Undici, connect: object
     (dispatcher) => Effect.promise(() => dispatcher.destroy())
   )
 })
+
+/** Loopback, unspecified, private, shared (as mesh VPNs use it) and link-local. */
+const subnets = [
+  ["127.0.0.0/8", "0.0.0.0/8", "10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10", "169.254.0.0/16"],
+  ["::/127", "fc00::/7", "fe80::/10"]
+].flat()
+
+/** Names that count as private even while they do not resolve, as the name of a stopped container does not. */
+const privateName = /^[^.]+\.?$|\.(localhost|local|internal|svc|home\.arpa)\.?$/
+
+/**
+ * Whether a host is on this machine or in a private network, where a proxy for the internet does not lead. Takes the
+ * `hostname` of a URL. A name that does not resolve within 1 s is not private: behind a proxy, often only the proxy
+ * resolves names.
+ */
+export const isPrivateHost = (hostname: string): Effect.Effect<boolean> => {
+  const host = hostname.replace(/^\[(.*)\]$/, "$1")
+  if (isIP(host) !== 0) return Effect.sync(() => isInRanges(host, subnets))
+  if (privateName.test(host)) return Effect.succeed(true)
+  return Effect.tryPromise(() => addressesOf(host)).pipe(
+    Effect.timeout("1 second"),
+    Effect.map((found) => found.some(({ address }) => isInRanges(address, subnets))),
+    Effect.orElseSucceed(() => false)
+  )
+}

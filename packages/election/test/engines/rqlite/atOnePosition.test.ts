@@ -2,7 +2,7 @@ import { assert, it } from "@effect/vitest"
 import { Clock, Effect, Fiber, Result } from "effect"
 import { TestClock } from "effect/testing"
 
-import { atOnePosition } from "../../../src/engines/rqlite/atOnePosition.ts"
+import { atOnePosition } from "../../../src/engines/rqlite/askData.ts"
 
 /** Each node applies a write every 100 ms, `delay` ms after the first node. */
 const position = (delay: number) => Effect.map(Clock.currentTimeMillis, (now) => Math.floor((1000 + now - delay) / 100))

@@ -40,7 +40,6 @@ import {
   probationMillis,
   type Restarts
 } from "./core/restarts.ts"
-import { countExits } from "./countExits.ts"
 import { databaseSize } from "./databaseSize.ts"
 import { guardSnapshots } from "./durability/snapshotGuard.ts"
 import { boundLog, logSince, logSize } from "./logFile.ts"
@@ -321,3 +320,35 @@ const stateOf = Effect.fnUntraced(function* (
   })
   return { isRunning: false, whyBroken }
 })
+
+const windowMillis = 3_600_000
+
+/** A crash loop must not change the node's report at every start. */
+const countMax = 10
+
+const noticeMillis = 2000
+
+/** Counts how often a replica has ended without being told to. */
+const countExits = (home: ReplicaHome) => {
+  let times: ReadonlyArray<number> = []
+  let last: string | undefined
+  let wasRunning = false
+  return {
+    /** Takes the result of each poll, and each stop. */
+    note: (state: "diskFull" | "exited" | "running" | "stopped", now = 0): void => {
+      if (wasRunning && state === "exited") {
+        const outcome = home.outcome()
+        times = [...times, now].slice(-countMax)
+        last = typeof outcome === "number" ? `exit code ${outcome}` : outcome
+      }
+      // A replica may exit before a poll finds its disk full.
+      if (state === "diskFull") times = times.filter((at) => now - at > noticeMillis)
+      wasRunning = state === "running"
+    },
+    wasRunning: () => wasRunning,
+    recent: Effect.map(monotonicMillis, (now) => ({
+      count: times.filter((at) => now - at < windowMillis).length,
+      last
+    }))
+  }
+}

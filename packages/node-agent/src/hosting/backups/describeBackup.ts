@@ -3,17 +3,17 @@
  * decides.
  */
 import { createReadStream } from "node:fs"
-import { stat } from "node:fs/promises"
+import { open, stat } from "node:fs/promises"
 import { buffer } from "node:stream/consumers"
 import { pathToFileURL } from "node:url"
 
+import { BinaryReader } from "@bufbuild/protobuf/wire"
 import { formatBytes } from "@coterie/election/rules"
 import { DateTime } from "effect"
 
 import { isSqlite } from "./backupLabel.ts"
 import { type BackupName, parseName } from "./backupName.ts"
-import { isBolt } from "./boltFile.ts"
-import { countKeys } from "./countKeys.ts"
+import { isBolt, readBolt } from "./boltFile.ts"
 
 export const uncheckedWarning = (why: unknown): string =>
   `warning: could not check the backup: ${why instanceof Error ? why.message : String(why)}`
@@ -77,4 +77,33 @@ const tablesIn = async (path: string) => {
   } finally {
     database.close()
   }
+}
+
+/** A revision is one byte longer if it deletes its key. */
+const revisionBytes = 17
+
+/**
+ * Counts the keys in a database of etcd, because the machine that has the file may lack `etcdutl`. Deleted keys and
+ * earlier revisions don't count. Rejects if the database is damaged.
+ */
+export const countKeys = async (path: string): Promise<number> => {
+  const file = await open(path)
+  try {
+    const keys = new Set<string>()
+    const { walkBucket } = await readBolt(file)
+    await walkBucket("key", (revision, record) =>
+      revision.length > revisionBytes ? keys.delete(keyOf(record)) : keys.add(keyOf(record))
+    )
+    // A restore raises the revision by writing a record without a key.
+    keys.delete("")
+    return keys.size
+  } finally {
+    await file.close()
+  }
+}
+
+/** The key is the first field of a Protobuf message. */
+const keyOf = (record: Buffer): string => {
+  const reader = new BinaryReader(record)
+  return record.length > 0 && reader.tag()[0] === 1 ? Buffer.from(reader.bytes()).toString("latin1") : ""
 }

@@ -8,7 +8,7 @@ import { join } from "node:path"
 import { afterEach, assert, beforeEach, it, onTestFinished, vi } from "@effect/vitest"
 import { Effect } from "effect"
 
-import { portAddresses } from "../../../src/features/processHost/forwarder/portAddresses.ts"
+import { portAddresses } from "../../../src/features/processHost/forwarder/groupPorts.ts"
 import { callProgram } from "../../cli/callProgram.ts"
 
 const families = { "six.test": [6], "six2.test": [6], "both.test": [6, 4] }

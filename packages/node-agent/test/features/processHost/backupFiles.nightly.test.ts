@@ -5,7 +5,7 @@ import { gzipSync } from "node:zlib"
 
 import { assert, it } from "@effect/vitest"
 
-import { countKeys } from "../../../src/hosting/backups/countKeys.ts"
+import { countKeys } from "../../../src/hosting/backups/describeBackup.ts"
 import { etcd as engine } from "./engines.ts"
 import { backupOf, failureOf, machine } from "./machine.ts"
 

@@ -2,7 +2,7 @@ import { TestCluster } from "@coterie/election/testing"
 import { assert, it } from "@effect/vitest"
 import { Context, Effect, Layer } from "effect"
 
-import { logWarnings } from "../../../src/features/processHost/logWarnings.ts"
+import { logWarnings } from "../../../src/features/processHost/compactReplicas.ts"
 
 class Warnings extends Context.Service<Warnings, Effect.Success<typeof logWarnings>>()("test/Warnings") {}
 

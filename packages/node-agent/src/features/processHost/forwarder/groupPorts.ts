@@ -2,20 +2,22 @@
  * Turns the ports that the feature `replicas` wants into the forwarder's routes, each to the current process of its
  * replica.
  */
+import { isIP } from "node:net"
 import { join } from "node:path"
 
 import { monotonicMillisOf } from "@coterie/membership"
 import type { GroupPort, Replica } from "@coterie/rebalancer"
-import { Clock, Effect, Fiber, Semaphore } from "effect"
+import { Clock, Effect, Fiber, Schedule, Semaphore } from "effect"
 
 import type { ReplicaFailure } from "../../../hosting/replicaFailure.ts"
+import { hasOnlyIpv6 } from "../../../system/hasOnlyIpv6.ts"
+import type { HostKeys } from "../config.ts"
 import { portRange } from "../core/ports.ts"
 import type { HostedReplicas } from "../hostedReplicas.ts"
 import { isAlive, type ProcessId } from "../processes.ts"
-import { dialAddress, type HostParts } from "../replicaHome.ts"
+import { dialAddress, type HostParts, listenAddress } from "../replicaHome.ts"
 import { keyOf, type ReplicaRecord } from "../replicaRecord.ts"
 import { controlForwarder } from "./controlForwarder.ts"
-import { portAddresses } from "./portAddresses.ts"
 import type { Route, RouteState } from "./protocol.ts"
 
 /** While all ports are open and nothing changes, the forwarder is asked this often. */
@@ -108,3 +110,29 @@ const routeTo = (
     reopenAfterMillis
   }
 }
+
+/**
+ * Chooses the address on which the groups' ports listen. Returns a function of a replica's advertised host. For the
+ * engines, 0.0.0.0 includes IPv6, but not for Node. So a name without an IPv4 address gets `::`. The first answer for a
+ * name stands, because a change would end the connections. Until that answer arrives, the address is a guess.
+ */
+export const portAddresses = Effect.fnUntraced(function* (keys: HostKeys) {
+  const scope = yield* Effect.scope
+  const needsIpv6 = new Map<string, boolean | undefined>()
+  return Effect.fnUntraced(function* (host: string) {
+    if (keys.listen === undefined && host !== "localhost" && isIP(host) === 0 && !needsIpv6.has(host)) {
+      needsIpv6.set(host, undefined)
+      const lookup = Effect.retry(hasOnlyIpv6(host), Schedule.spaced("10 seconds"))
+      const fiber = yield* Effect.forkIn(
+        Effect.map(lookup, (found) => needsIpv6.set(host, found)),
+        scope
+      )
+      yield* Effect.timeoutOption(Fiber.await(fiber), "1 second")
+    }
+    const answer = needsIpv6.get(host)
+    return {
+      host: answer === true ? "::" : listenAddress(keys, host),
+      isHostGuessed: answer === undefined && needsIpv6.has(host)
+    }
+  })
+})

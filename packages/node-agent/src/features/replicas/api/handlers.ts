@@ -1,6 +1,7 @@
 /** Serves the routes of the groups' life cycle. */
 import { listed } from "@coterie/election/rules"
-import { Effect } from "effect"
+import { Effect, Predicate } from "effect"
+import type { HttpServerRequest } from "effect/http"
 
 import { Caller } from "../../../api/Caller.ts"
 import { EngineUnavailable } from "../../../api/problems.ts"
@@ -13,16 +14,15 @@ import type { Coordinator } from "../coordinator/askCoordinator.ts"
 import type { CreateRequest, SetRequest } from "../model/coordinatorCalls.ts"
 import { tenancyKey } from "../model/core/groupSettings.ts"
 import type { Tenancy } from "../model/records.ts"
-import type { EndpointsReport, GroupChange, Overview } from "../model/responses.ts"
+import { type EndpointsReport, type GroupChange, GroupChangeReport, type Overview } from "../model/responses.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
 import { holdOfReplicas } from "../state/core/holds.ts"
 import type { LastReports } from "../state/lastReports.ts"
 import type { Tenants } from "../tenants/serveTenants.ts"
 import { makeAddress, makeCheckPort } from "./address.ts"
-import { checkFields } from "./checkFields.ts"
 import { makeEndpoints } from "./endpoints.ts"
 import { makeRestores, withBackup } from "./restores.ts"
-import { BackupFailed, GroupBackupApi, GroupListApi, ReplicasApi } from "./routes.ts"
+import { BackupFailed, GroupBackupApi, GroupListApi, ReplicasApi, UnknownField } from "./routes.ts"
 
 interface RequestedGroup {
   readonly replicas?: number | undefined
@@ -232,5 +232,40 @@ const backUpNow = Effect.fnUntraced(function* (
   const reasons = [...failures].map(([why, nodes]) => `on ${listed(nodes.toSorted())}, ${why}`)
   return yield* new BackupFailed({
     detail: `group ${group} was not backed up: ${reasons.concat(hold ?? []).join("; ")}`
+  })
+})
+
+interface KnownFields {
+  /** Undefined if the body is a file. */
+  readonly body?: ReadonlyArray<string>
+  readonly query?: ReadonlyArray<string>
+  /** The route gives up data, so it refuses every unknown name, apart from the fields of its own response. */
+  readonly isStrict?: boolean
+}
+
+const asksForDryRun = ([name, value]: readonly [string, unknown]) =>
+  /dry.?run|^dry$/i.test(name) && value !== false && value !== "false"
+
+/** A caller who asks for a dry run in a way that the route does not know must not get the real thing. */
+const checkFields = Effect.fnUntraced(function* (
+  request: HttpServerRequest.HttpServerRequest,
+  { body, isStrict = false, query = [] }: KnownFields
+) {
+  const json = body && (yield* Effect.orElseSucceed(request.json, () => undefined))
+  const unknownIn = (given: Iterable<readonly [string, unknown]>, known: ReadonlyArray<string>) =>
+    [...given].filter((one) => !known.includes(one[0]) && (isStrict || asksForDryRun(one)))
+  const fields = Predicate.isObject(json) ? Object.entries(json) : []
+  const [unknown] = Object.entries({
+    field: unknownIn(fields, [...(body ?? []), ...Object.keys(GroupChangeReport.fields)]),
+    "query parameter": unknownIn(new URL(request.url, "http://agent").searchParams, query),
+    header: Object.entries(request.headers).filter(asksForDryRun)
+  }).flatMap(([place, all]) => all.map(([name]) => `${place} ${JSON.stringify(name.slice(0, 64))}`))
+  if (unknown === undefined) return
+  const known =
+    body === undefined
+      ? `${listed(query)} in the query`
+      : `${body.length === 0 ? "no fields" : listed(body)} in the body`
+  return yield* new UnknownField({
+    detail: `nothing was changed, because the ${unknown} is unknown; this route takes ${known}`
   })
 })

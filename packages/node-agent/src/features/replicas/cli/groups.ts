@@ -1,12 +1,16 @@
 /** Runs `coterie group create`, `set`, `list`, `show`, `clear-mark`, `address` and `endpoints`. */
+import { X509Certificate } from "node:crypto"
+
 import { fewOf, formatBytes } from "@coterie/election/rules"
-import { Duration, Effect, Schedule } from "effect"
+import { ByteSize, Duration, Effect, FileSystem, Option, Schedule } from "effect"
 
 import { ask } from "../../../cli/client/askAgent.ts"
 import { exitCode, refusedError, usageError } from "../../../cli/exit.ts"
 import { note, printReport } from "../../../cli/print/output.ts"
 import { printable, tableLines } from "../../../cli/print/table.ts"
+import { readArmoured } from "../../../config/files/readArmoured.ts"
 import { shortDuration } from "../../../core/shortDuration.ts"
+import { Refused } from "../../../hosting/replicaFailure.ts"
 import { GroupBackupApi, GroupListApi, ReplicasApi } from "../api/routes.ts"
 import { describeHealth } from "../model/core/replicaHealth.ts"
 import {
@@ -17,8 +21,8 @@ import {
   type GroupRecord,
   GroupRecordReport
 } from "../model/responses.ts"
+import { checkClientCa } from "../tenants/clientCaFile.ts"
 import { type LoginFlags, prepareUpload } from "./backupFile/upload.ts"
-import { readTenantFlags, type TenantFlags } from "./tenantFlags.ts"
 
 interface GroupFlags extends LoginFlags, TenantFlags {
   readonly group: string
@@ -309,3 +313,54 @@ export const changeTimeout = Duration.seconds(50)
 
 export const printChange = (report: typeof GroupChangeReport.Type, lines: ReadonlyArray<string>) =>
   printReport(GroupChangeReport, report, () => lines)
+
+interface TenantFlags {
+  readonly clientCa: string | undefined
+  readonly maxSize: string | undefined
+}
+
+const derBytesMax = 65_536
+
+/** Fails unless the file is exactly one certificate in DER. */
+const readDer = Effect.fnUntraced(function* (path: string) {
+  const files = yield* FileSystem.FileSystem
+  yield* Effect.filterOrFail(files.stat(path), ({ size, type }) => type === "File" && size <= derBytesMax)
+  const bytes = yield* files.readFile(path)
+  const certificate = Effect.try(() => new X509Certificate(bytes))
+  return String(yield* Effect.filterOrFail(certificate, ({ raw }) => raw.equals(bytes)))
+})
+
+const toPem = "give certificates in PEM, or a single one in DER; openssl pkcs7 -print_certs converts a .p7b bundle"
+
+const readCa = (path: string) =>
+  readDer(path).pipe(
+    Effect.catch(() => readArmoured(path)),
+    Effect.mapError((why) => (/^is not (UTF-8 )?text/.test(why) ? `is no text file; ${toPem}` : why)),
+    Effect.mapError((why) => new Refused({ message: `${path} ${why}` })),
+    Effect.flatMap((text) => checkClientCa(path, text)),
+    Effect.mapError(({ message }) => usageError(`--client-ca: ${message}`))
+  )
+
+/** In any case, and with or without the B, as Kubernetes writes it. An `i` makes the unit binary. */
+const bytesIn = (text: string): Option.Option<number> => {
+  const [, number, prefix = "", binary] = /^(\d+(?:\.\d+)?) *([kmgtp])(i)?b?$/.exec(text.trim().toLowerCase()) ?? []
+  return number === undefined
+    ? Option.flatMap(ByteSize.fromString(text), ByteSize.toNumber)
+    : Option.some(Math.round(Number(number) * (binary === undefined ? 1000 : 1024) ** ("kmgtp".indexOf(prefix) + 1)))
+}
+
+const readSize = (text: string) =>
+  Effect.mapError(Effect.fromOption(bytesIn(text)), () =>
+    usageError(`--max-size must be a number with a unit, such as 500MiB or 2GB, not ${JSON.stringify(text)}`)
+  )
+
+/**
+ * Reads `--client-ca` and `--max-size`. Only the flags that are given appear, so the other settings stay as they are.
+ * `none` is null.
+ */
+const readTenantFlags = Effect.fnUntraced(function* ({ clientCa, maxSize }: TenantFlags) {
+  return {
+    ...(clientCa !== undefined && { clientCa: clientCa === "none" ? null : yield* readCa(clientCa) }),
+    ...(maxSize !== undefined && { maxBytes: maxSize === "none" ? null : yield* readSize(maxSize) })
+  }
+})

@@ -23,6 +23,7 @@
  *   started again then, every repair would wait for `replaceAfter` a second time.
  */
 import { LeaderLease } from "@coterie/election"
+import { fewOf } from "@coterie/election/rules"
 import { Membership, monotonicMillis } from "@coterie/membership"
 import { reportDefect } from "@coterie/membership/internal/keepRunning"
 import { Cause, Data, Duration, Effect, Option, Queue, Result, Stream } from "effect"
@@ -32,6 +33,7 @@ import { PeerNetwork } from "../../../peers/PeerNetwork.ts"
 import { Status } from "../../../runtime/status/Status.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import type { Settings } from "../config.ts"
+import { isValidCount } from "../model/core/groupIds.ts"
 import { encodeEndedIds, voidedIdsOf } from "../model/core/lifecycle/codec.ts"
 import { deletedIdsOf } from "../model/core/lifecycle/endedIds.ts"
 import type { EndedIds } from "../model/RegistryEntry.ts"
@@ -60,7 +62,6 @@ import { withoutDeleted } from "../state/core/tombstones.ts"
 import { nodeStatuses } from "../state/nodeStatuses.ts"
 import { type Decisions, readDecisions } from "../state/readDecisions.ts"
 import { claimTasks, forgetSettled, newMemory, rememberStep, untilDue } from "./core/TermMemory.ts"
-import { followWanted } from "./followWanted.ts"
 import { makeRebuilder } from "./startRebuilds.ts"
 import { makeReclaimer } from "./startReclaims.ts"
 
@@ -268,4 +269,42 @@ const limitsOf = ({ giveUpAfter, interval, replaceAfter }: ReturnType<Settings>,
   now,
   pollMillis: Math.min(Duration.toMillis(interval), Duration.toMillis(replaceAfter) / 2, 20_000),
   giveUpMillis: Duration.toMillis(giveUpAfter)
+})
+
+/** The number of replicas by group. After a failure it is the last list that the host gave, or empty. */
+interface WantedGroups {
+  readonly groups: ReadonlyMap<string, number>
+  readonly problem: string | undefined
+}
+
+/**
+ * Asks the coordinator's host in each interval for the groups that should exist, until the scope closes. Returns a
+ * function that gives the latest result, or undefined before the first.
+ */
+const followWanted = Effect.fnUntraced(function* (
+  host: CheckedHost,
+  settings: Settings,
+  onResult: Effect.Effect<unknown>
+) {
+  let wanted: WantedGroups | undefined
+  const ask = Effect.gen(function* () {
+    const result = yield* Effect.result(host.wanted)
+    if (Result.isFailure(result)) {
+      wanted = { groups: wanted?.groups ?? new Map(), problem: result.failure.message }
+      yield* loopMetrics.failed("wanted")
+    } else {
+      const valid = result.success.filter(({ replicas }) => isValidCount(replicas))
+      const wrong = result.success
+        .filter(({ replicas }) => !isValidCount(replicas))
+        .map(({ group, replicas }) => `${replicas} for ${group}`)
+      wanted = {
+        groups: new Map(valid.map(({ group, replicas }) => [group, replicas])),
+        problem: wrong.length === 0 ? undefined : `wanted() must give 3 to 15 replicas, not ${fewOf(wrong)}`
+      }
+    }
+    yield* onResult
+    yield* Effect.sleep(settings().interval)
+  })
+  yield* Effect.forkScoped(Effect.forever(ask))
+  return () => wanted
 })

@@ -3,11 +3,12 @@
  * coordinator.
  */
 import type { EngineReading } from "@coterie/election"
-import { Membership } from "@coterie/membership"
+import { Membership, PeerCall } from "@coterie/membership"
 import { nodeOfReplica } from "@coterie/rebalancer/replicas"
-import { Effect } from "effect"
+import { Effect, Schema } from "effect"
 
-import { Failed } from "../../../hosting/replicaFailure.ts"
+import { Failed, toSentence } from "../../../hosting/replicaFailure.ts"
+import { delegate } from "../../../peers/delegate.ts"
 import { livingAgents } from "../../../peers/gather.ts"
 import { inspectWithin } from "../../../runtime/engines/shareReadings.ts"
 import { EventLog } from "../../../runtime/events/EventLog.ts"
@@ -15,10 +16,10 @@ import type { Executor } from "../../groups/executor.ts"
 import { markKey, type MarkKind, markOf, type Marks } from "../model/core/marks.ts"
 import { isSame, type Named } from "../model/core/Named.ts"
 import { healthOf } from "../model/core/replicaHealth.ts"
+import { named } from "../model/records.ts"
 import type { LocalNode } from "../node/localReplicas.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
 import type { LastReports } from "../state/lastReports.ts"
-import { serveFileChecks } from "./checkFiles.ts"
 import { agreed, corruptIn, findingChanges } from "./core/judgeData.ts"
 import { withHealth } from "./core/withHealth.ts"
 
@@ -134,4 +135,35 @@ const makeMarker = Effect.fnUntraced(function* ({ marks }: LocalNode) {
       reason: `${group}: ${name} is damaged: ${reason}`
     })
   })
+})
+
+const checkFileCall = PeerCall.make({
+  name: "replicas.checkFile",
+  request: Schema.Struct(named),
+  reply: Schema.Struct({ isDamaged: Schema.optional(Schema.Boolean) }),
+  error: Schema.String,
+  timeout: "5 seconds",
+  isSlow: true
+})
+
+/**
+ * Lets an inspection on any node have a replica's own host check its file, where the engine refuses to. Serves until
+ * the scope closes. Returns the `isFileDamaged` of an inspection.
+ */
+const serveFileChecks = Effect.fnUntraced(function* ({ host }: LocalNode, { observed }: NodeCalls) {
+  const { members } = yield* Membership
+  const checkAt = yield* delegate(
+    checkFileCall,
+    Effect.fnUntraced(function* (wanted) {
+      const replica = observed().find(isSame(wanted))
+      return { isDamaged: replica && (yield* toSentence(host.isFileDamaged(replica))) }
+    })
+  )
+  return Effect.fnUntraced(
+    function* (name: string, group: string) {
+      const node = nodeOfReplica(name, new Set(livingAgents(yield* members)))
+      return node === undefined ? undefined : (yield* checkAt(node, { group, name })).isDamaged
+    },
+    Effect.orElseSucceed(() => undefined)
+  )
 })

@@ -1,6 +1,6 @@
 /** Watches the replicas on this node, and reports them. It also tells the engine's drivers which groups they have. */
 import { monotonicMillis } from "@coterie/membership"
-import { Deferred, Effect, Random, Result, Struct } from "effect"
+import { Deferred, Duration, Effect, Latch, Random, Result, type Scope, Struct } from "effect"
 
 import type { ReplicaFailure } from "../../../hosting/replicaFailure.ts"
 import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
@@ -18,7 +18,6 @@ import { keepSettings, type KeptSettings } from "./keepSettings.ts"
 import { makeViews } from "./localViews.ts"
 import type { MarkStore } from "./MarkStore.ts"
 import { makeOwnRecords } from "./ownRecords.ts"
-import { makePollSignal, type PollSignal } from "./pollSignal.ts"
 import type { ReplicaStore } from "./ReplicaStore.ts"
 import { watchHangs } from "./watchHangs.ts"
 import { type Symptoms, watchSymptoms } from "./watchSymptoms.ts"
@@ -245,4 +244,27 @@ const localGroups = (replicas: Listed, { intents, records = [] }: Records) => {
     .filter((replica) => replica.isRunning && !learners.has(keyOf(replica)))
     .toSorted((one, other) => Number(lastResort.has(keyOf(other))) - Number(lastResort.has(keyOf(one))))
   return [...new Map(usable.map(({ group, url }) => [group, { name: group, url }])).values()]
+}
+
+interface PollSignal {
+  /**
+   * Waits for the next poll. A host or a replica that hangs must not stop all work, so it waits little more than an
+   * interval.
+   */
+  readonly nextPoll: Effect.Effect<unknown>
+  /** Runs the work after each `nextPoll`, until the scope closes. Work that is slow skips polls, and delays no other. */
+  readonly afterEachPoll: (work: Effect.Effect<unknown>) => Effect.Effect<unknown, never, Scope.Scope>
+}
+
+/** Lets the parts of a node run after each poll of its replicas, so that they need no timers of their own. */
+export const makePollSignal = (
+  interval: () => Duration.Duration
+): PollSignal & { readonly announce: Effect.Effect<unknown> } => {
+  const latch = Latch.makeUnsafe()
+  const nextPoll = Effect.suspend(() => Effect.timeoutOption(latch.await, Duration.times(interval(), 1.1)))
+  return {
+    announce: latch.release,
+    nextPoll,
+    afterEachPoll: (work) => Effect.forkScoped(Effect.forever(Effect.andThen(nextPoll, work)))
+  }
 }

@@ -3,7 +3,7 @@ import { makeLoopMetrics } from "@coterie/membership"
 import { Effect, Metric } from "effect"
 
 import { EventLog } from "../../../runtime/events/EventLog.ts"
-import { backupGauges } from "../backups/backupGauges.ts"
+import { backupStateOf, failingBackups } from "../backups/core/backupState.ts"
 import { describeMove, moveReasons } from "../model/core/describeMove.ts"
 import type { StepReply } from "../model/nodeCalls.ts"
 import { type Round, runningMoves } from "../scheduler/core/Round.ts"
@@ -123,3 +123,33 @@ export const makeGauges = Effect.gen(function* () {
 
 export const announce = (reason: string) =>
   EventLog.use((log) => log.record({ _tag: "notice", notice: "Replicas", reason }))
+
+const backupAge = Metric.gauge("replicas_backup_age_seconds", {
+  description: "Age of each group's latest backup; reported by the agents' leader"
+})
+
+const backupOverdue = Metric.gauge("replicas_backup_overdue", {
+  description: "1 for each group whose backup is overdue; reported by the agents' leader"
+})
+
+const backupFailing = Metric.gauge("replicas_backup_failing", {
+  description: "1 for each member that keeps failing to take or copy backups, by step; reported by the agents' leader"
+})
+
+/** Yields each gauge of backups with its value. */
+function* backupGauges(
+  groups: Iterable<CoordinatedGroup>,
+  cluster: ClusterState
+): Iterable<readonly [Metric.Gauge<number>, number]> {
+  for (const status of groups) {
+    const { group } = status
+    const state = backupStateOf(status, cluster)
+    if (state?.ageMs !== undefined) yield [Metric.withAttributes(backupAge, { group }), state.ageMs / 1000]
+    if (state?.isOverdue === true) yield [Metric.withAttributes(backupOverdue, { group }), 1]
+  }
+  for (const [member, node] of cluster.nodes) {
+    if (failingBackups(node).length > 0) yield [Metric.withAttributes(backupFailing, { member, step: "take" }), 1]
+    if (node.backups?.copyProblem !== undefined)
+      yield [Metric.withAttributes(backupFailing, { member, step: "copy" }), 1]
+  }
+}

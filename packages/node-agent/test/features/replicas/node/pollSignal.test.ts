@@ -2,7 +2,7 @@ import { assert, it } from "@effect/vitest"
 import { Duration, Effect } from "effect"
 import { TestClock } from "effect/testing"
 
-import { makePollSignal } from "../../../../src/features/replicas/node/pollSignal.ts"
+import { makePollSignal } from "../../../../src/features/replicas/node/localReplicas.ts"
 
 const counting = Effect.gen(function* () {
   const signal = makePollSignal(() => Duration.seconds(10))

@@ -2,7 +2,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect, Fiber, Latch } from "effect"
 import { TestClock } from "effect/testing"
 
-import { makeChangeQueue } from "../../../../src/features/replicas/registry/changeQueue.ts"
+import { makeChangeQueue } from "../../../../src/features/replicas/registry/Registry.ts"
 import { AgentElection } from "../../../../src/runtime/election/AgentElection.ts"
 
 it.effect("a late change takes effect afterwards only if its error said that it may", () =>
