@@ -4,9 +4,9 @@ import { applyRules, fewOf } from "@coterie/election/rules"
 
 import { diagnose } from "../../engines/core/diagnose.ts"
 import { unreadable } from "../../engines/core/rules/reading.ts"
-import { isPartialView } from "../../engines/core/survival.ts"
+import { isPartialView, votersOf } from "../../engines/core/survival.ts"
 import type { EngineKind } from "../../engines/EngineKind.ts"
-import { type GroupView, viewGroups } from "../../engines/groups/core/groupView.ts"
+import { type PolledGroup, replicaReport, viewGroups } from "../../engines/groups/core/groupView.ts"
 import { failedWith, type Healths, type ReplicaHealth, replicaKey } from "../../engines/groups/core/replicaHealth.ts"
 import { groupsReading } from "../../engines/groups/groupsReading.ts"
 import { usualPort } from "../contact/core/target.ts"
@@ -46,7 +46,7 @@ export const checkGroups = (
   }
   const groups = views.map((view) => groupReport(view, distances))
   const unread = nodes.filter(({ problem }) => problem !== undefined)
-  const named = new Set(views.flatMap(({ replicas }) => replicas.map(({ id }) => id)))
+  const named = new Set(views.flatMap(({ copies }) => copies.map(({ member }) => member)))
   const reached = [...nodes, ...(inspected?.members.filter(({ silence }) => silence === undefined) ?? [])]
   const unlocated = [...named].filter((id) => !reached.some(({ name }) => name === id))
   const isMute = groups.length === 0 && unread.length > 0
@@ -102,7 +102,7 @@ const unlisted = (
 /** `mute` nodes answer, but no node shows a group. */
 const readingOf = (
   { kind }: Source,
-  views: ReadonlyArray<GroupView>,
+  views: ReadonlyArray<PolledGroup>,
   mute: ReadonlyArray<NodeSurvey>
 ): EngineReading => {
   const reading = groupsReading(views)
@@ -120,7 +120,7 @@ const readingOf = (
  */
 const healthsOf = (
   nodes: ReadonlyArray<NodeSurvey>,
-  views: ReadonlyArray<GroupView>,
+  views: ReadonlyArray<PolledGroup>,
   inspected: EngineReading | undefined,
   unreachable: ReadonlyMap<string, string>
 ): Healths => {
@@ -142,15 +142,15 @@ const healthsOf = (
     inspected !== undefined &&
     (isPartialView(inspected) || inspected.members.some(({ isOutOfReach }) => isOutOfReach === true))
   return new Map(
-    views.flatMap(({ leader, replicas }) => {
-      const voters = replicas.filter(({ role }) => role !== "nonVoter")
+    views.flatMap(({ copies, leader }) => {
+      const voters = votersOf({ copies })
       // A leader proves a majority. If we see none, the fault is on the way from here.
       const isHidden =
         isPartial ||
-        (leader !== undefined && 2 * voters.filter(({ id }) => healthOf(id).answers).length <= voters.length)
-      return replicas
-        .filter(({ id }) => healthOf(id).answers || !isHidden || unreachable.has(id))
-        .map((replica) => [replicaKey(replica), healthOf(replica.id)] as const)
+        (leader !== undefined && 2 * voters.filter(({ member }) => healthOf(member).answers).length <= voters.length)
+      return copies
+        .filter(({ member }) => healthOf(member).answers || !isHidden || unreachable.has(member))
+        .map(({ address, member: id }) => [replicaKey({ id, address }), healthOf(id)] as const)
     })
   )
 }
@@ -162,28 +162,20 @@ const linksOf = (nodes: ReadonlyArray<NodeSurvey>): Distances["between"] => {
   return between
 }
 
-const groupReport = ({ group, leader, replicas, term }: GroupView, distances: Distances): CheckedGroup => {
-  const voters = replicas
-    .filter(({ role }) => role !== "nonVoter")
-    .map(({ answers, id }) => ({ id, isDown: answers === false }))
+const groupReport = (group: PolledGroup, distances: Distances): CheckedGroup => {
+  const { copies, leader, name, term } = group
+  const voters = votersOf(group).map(({ member, state }) => ({ id: member, isDown: state === "down" }))
   return {
-    group,
+    group: name,
     leader,
     term,
-    replicas: replicas.map(({ address, answers, id, lag, position, role, version }) => {
-      const time = role === "nonVoter" || answers === false ? undefined : writeTime(id, voters, distances)
-      const writeMs = time?.most === Infinity ? undefined : time
-      return {
-        id,
-        address,
-        role,
-        answers,
-        version,
-        position,
-        lag,
-        fromHereMs: distances.fromHere.get(id)?.most,
-        writeMs
-      }
+    replicas: copies.map((replica) => {
+      const { canLead, member, state } = replica
+      const time = canLead && state !== "down" ? writeTime(member, voters, distances) : undefined
+      return Object.assign(replicaReport(group, replica), {
+        fromHereMs: distances.fromHere.get(member)?.most,
+        writeMs: time?.most === Infinity ? undefined : time
+      })
     }),
     gain: leader === undefined ? { verdict: "unknown" } : findGain(leader, voters, distances)
   }

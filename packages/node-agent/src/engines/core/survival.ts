@@ -32,8 +32,11 @@ export const isPartialView = ({ findings, members }: EngineReading): boolean =>
   )
 
 /** The copies that vote, or that may be promoted. */
-export const votersOf = ({ copies }: ReplicaGroup): ReadonlyArray<ReplicaCopy> =>
-  copies.filter(({ canLead }) => canLead)
+export const votersOf = <Copy extends ReplicaCopy>({
+  copies
+}: {
+  readonly copies: ReadonlyArray<Copy>
+}): ReadonlyArray<Copy> => copies.filter(({ canLead }) => canLead)
 
 /**
  * Whether a copy counts towards a quorum. A copy of unknown state counts while the group has a leader, which proves a
@@ -41,6 +44,19 @@ export const votersOf = ({ copies }: ReplicaGroup): ReadonlyArray<ReplicaCopy> =
  */
 export const takesPart = ({ leader, rule }: ReplicaGroup, { state }: ReplicaCopy): boolean =>
   state === "unknown" ? leader !== undefined || rule === "vote" : state === "current" || state === "behind"
+
+/** The voters that don't count towards the quorum. */
+export const absentVoters = (group: ReplicaGroup): ReadonlyArray<string> =>
+  votersOf(group).flatMap((copy) => (takesPart(group, copy) ? [] : copy.member))
+
+/** How many voters take part, and how many a quorum needs. */
+export const countVoters = (group: ReplicaGroup) => {
+  const voters = votersOf(group).length
+  return { voters, alive: voters - absentVoters(group).length, needed: quorumSize(voters) }
+}
+
+/** False for a group whose voters are not known. */
+export const isQuorumLost = (group: ReplicaGroup): boolean => votersOf(group).length > 0 && !survives(group, new Set())
 
 /**
  * Whether the copy leads, or gets its writes from the leader itself. After a planned handover, its source may be the

@@ -8,23 +8,24 @@ import { fewOf } from "@coterie/election/rules"
 import { hostOf } from "../../core/hostOf.ts"
 import { sentencesOf } from "../../core/sentencesOf.ts"
 import { diagnose } from "../core/diagnose.ts"
-import { type GroupView, replicaGroupOf, type ReplicaView } from "./core/groupView.ts"
+import type { PolledGroup, PolledReplica } from "./core/groupView.ts"
 
-export const groupsReading = (views: ReadonlyArray<GroupView>): EngineReading => ({
-  members: [...replicasById(views)].map(([name, replicas]) => memberOf(name, replicas)),
-  groups: views.filter(({ replicas }) => replicas.length > 0).map(replicaGroupOf),
+export const groupsReading = (groups: ReadonlyArray<PolledGroup>): EngineReading => ({
+  members: [...replicasById(groups)].map(([name, replicas]) => memberOf(name, replicas)),
+  // A reading has terms only for engines that promote.
+  groups: groups.filter(({ copies }) => copies.length > 0).map(({ term: _term, ...group }) => group),
   findings: [],
-  unchecked: uncheckedOf(views)
+  unchecked: uncheckedOf(groups)
 })
 
-const uncheckedOf = (views: ReadonlyArray<GroupView>): ReadonlyArray<Unchecked> => {
-  const hidden = [...replicasById(views)]
-    .filter(([, replicas]) => replicas.every(({ answers }) => answers === undefined))
+const uncheckedOf = (groups: ReadonlyArray<PolledGroup>): ReadonlyArray<Unchecked> => {
+  const hidden = [...replicasById(groups)]
+    .filter(([, replicas]) => replicas.every(({ state }) => state === "unknown"))
     .map(([id]) => id)
   const what = `whether ${fewOf(hidden)} ${hidden.length === 1 ? "answers" : "answer"}`
   return [
     ...(hidden.length === 0 ? [] : [{ what, needs: "a route to their addresses, or agents beside them" }]),
-    ...(views.some(({ replicas }) => replicas.length > 1)
+    ...(groups.some(({ copies }) => copies.length > 1)
       ? [
           {
             what: "whether the replicas have caught up",
@@ -37,17 +38,17 @@ const uncheckedOf = (views: ReadonlyArray<GroupView>): ReadonlyArray<Unchecked> 
 }
 
 /** The problems that the shared rules find in these groups alone, one sentence each. */
-export const judgeGroups = (views: ReadonlyArray<GroupView>, muted: ReadonlyArray<string>): ReadonlyArray<string> =>
-  sentencesOf(diagnose(groupsReading(views), { muted }).findings).problems
+export const judgeGroups = (groups: ReadonlyArray<PolledGroup>, muted: ReadonlyArray<string>): ReadonlyArray<string> =>
+  sentencesOf(diagnose(groupsReading(groups), { muted }).findings).problems
 
-export const replicasById = (views: ReadonlyArray<GroupView>) =>
+export const replicasById = (groups: ReadonlyArray<PolledGroup>) =>
   Map.groupBy(
-    views.flatMap(({ replicas }) => replicas),
-    ({ id }) => id
+    groups.flatMap(({ copies }) => copies),
+    ({ member }) => member
   )
 
-const memberOf = (name: string, replicas: ReadonlyArray<ReplicaView>): EngineMember => {
-  const silent = replicas.find(({ answers }) => answers === false)
+const memberOf = (name: string, replicas: ReadonlyArray<PolledReplica>): EngineMember => {
+  const silent = replicas.find(({ state }) => state === "down")
   return {
     name,
     host: hostOf(replicas[0]?.address),
@@ -56,5 +57,5 @@ const memberOf = (name: string, replicas: ReadonlyArray<ReplicaView>): EngineMem
   }
 }
 
-const causeOf = ({ detail = "no response", isTimeout }: ReplicaView): MemberSilence =>
+const causeOf = ({ detail = "no response", isTimeout }: PolledReplica): MemberSilence =>
   isTimeout === true ? { cause: "timedOut", detail } : silenceOf(detail)

@@ -5,7 +5,7 @@ import { Effect, Result } from "effect"
 
 import { hostIn } from "../../core/agentAddress.ts"
 import { groupPhrase } from "../../core/groupPhrase.ts"
-import type { GroupView } from "../../engines/groups/core/groupView.ts"
+import type { PolledGroup } from "../../engines/groups/core/groupView.ts"
 import type { Blocker } from "../../engines/MemberRemover.ts"
 import { versionLabel } from "../../peers/memberLabels.ts"
 import type { GroupIntent, Operation, Replacement } from "../drain/intents/Operation.ts"
@@ -48,7 +48,7 @@ export const resolveGroups = Effect.fnUntraced(function* (
   const found = yield* Effect.forEach(
     [...names].toSorted(),
     (group) => {
-      const view = views.find((one) => one.group === group)
+      const view = views.find((one) => one.name === group)
       const agents = agentsWith(group, survey).filter(
         (agent) => view?.strangers.some((one) => one.agent === agent) !== true
       )
@@ -69,15 +69,15 @@ export const resolveGroups = Effect.fnUntraced(function* (
 interface Seen {
   readonly group: string
   readonly list: MemberList
-  readonly view: GroupView | undefined
+  readonly view: PolledGroup | undefined
   readonly members: ReadonlyArray<Member>
 }
 
 /** The member of the node's name, or else the one beside its agent. Any doubt blocks: a removal cannot be undone. */
 const findMember = (node: string, { group, list, view }: Seen): MemberList["members"][number] | Blocker | undefined => {
   const called = (word: string | undefined) => list.members.filter(({ id, name }) => name === word || id === word)
-  const beside = view?.replicas.find(({ agents }) => agents.includes(node))
-  const candidates = [...new Set([...called(node), ...called(beside?.id)])]
+  const beside = view?.copies.find(({ agents }) => agents.includes(node))
+  const candidates = [...new Set([...called(node), ...called(beside?.member)])]
   const sharing = called(node).length > 0 ? [] : (beside?.agents ?? []).filter((agent) => agent !== node)
   const remedy = "correct backend.url, or name the member by its id"
   if (sharing.length > 0)
@@ -95,7 +95,7 @@ const findMember = (node: string, { group, list, view }: Seen): MemberList["memb
 const unknownMember = (node: string, { group, list, members, view }: Seen): Blocker | undefined => {
   const hasAgent = (name: string) =>
     members.some(({ id }) => id === name) ||
-    view?.replicas.some(({ agents, id }) => id === name && agents.length > 0) === true
+    view?.copies.some(({ agents, member }) => member === name && agents.length > 0) === true
   const unclaimed = list.members.map(({ name }) => name).filter((name) => !hasAgent(name))
   return unclaimed.length === 0
     ? undefined
@@ -132,7 +132,8 @@ const resolveMember = ({ earlier, node, replacement }: Wanted, seen: Seen): Grou
 }
 
 const otherAgents = (node: string, member: string, { view }: Seen): Pick<GroupIntent, "agents"> => {
-  const agents = view?.replicas.find(({ id }) => id === member)?.agents.filter((agent) => agent !== node) ?? []
+  const agents =
+    view?.copies.find((replica) => replica.member === member)?.agents.filter((agent) => agent !== node) ?? []
   return agents.length === 0 ? {} : { agents }
 }
 

@@ -33,13 +33,15 @@ export const checkAgents = (
   { isHosted, muted = [], noLeader, readings, retired = [], self }: AgentContext
 ): Checked => {
   const isWanted = (id: string | undefined) => id === undefined || !retired.includes(id)
-  const replicas = new Map(groups.flatMap((group) => group.replicas).map((replica) => [replica.id, replica]))
+  const replicas = new Map(groups.flatMap(({ copies }) => copies).map((replica) => [replica.member, replica]))
   const agentBeside = colocatedMember([
     ...allGone,
     ...observations.map(({ address, agent }) => ({ id: agent, address }))
   ])
   const replicasOf = (agent: string, known: ReadonlyArray<string | undefined>) =>
-    [...replicas.values()].filter((replica) => known.includes(replica.id) || agentBeside(replica)?.id === agent)
+    [...replicas.values()].filter(
+      ({ address, member: id }) => known.includes(id) || agentBeside({ id, address })?.id === agent
+    )
   const silent = silentIn(readings)
   const mutedSilent = new Set(muted.flatMap(({ cause, members }) => (cause === undefined ? [] : members)))
   const isFailing = silent.size > 0 || readings.some(hasFailingGroup)
@@ -49,9 +51,9 @@ export const checkAgents = (
     .filter(({ id }) => isWanted(id))
     .map((agent) => {
       const own = replicasOf(agent.id, agent.replicas)
-      const unwatched = own.filter(({ agents, answers }) => agents.length === 0 && answers !== false)
-      const isHostDown = own.some(({ answers, id }) => answers === false && !mutedSilent.has(id))
-      return Object.assign({ unwatched: unwatched.map(({ id }) => id), isHostDown }, agent)
+      const unwatched = own.filter(({ agents, state }) => agents.length === 0 && state !== "down")
+      const isHostDown = own.some(({ member, state }) => state === "down" && !mutedSilent.has(member))
+      return Object.assign({ unwatched: unwatched.map(({ member }) => member), isHostDown }, agent)
     })
   const dead = gone.filter((one) => one.state === "dead" && !isRunning(one) && one.unwatched.length === 0)
   const unread = observations
@@ -59,7 +61,7 @@ export const checkAgents = (
     .flatMap((observation) => {
       const known = observation.groups.map((group) => group.self)
       const own = replicasOf(observation.agent, known)
-      const isSilent = own.some(({ id }) => silent.has(id) && !mutedSilent.has(id))
+      const isSilent = own.some(({ member }) => silent.has(member) && !mutedSilent.has(member))
       return unreadBy(observation, { isFailing, isSilent })
     })
   const atOtherCluster = groups.flatMap((group) => group.strangers)

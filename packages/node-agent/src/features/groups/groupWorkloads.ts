@@ -6,6 +6,8 @@ import { Effect } from "effect"
 
 import { NotThere, TargetUnfit } from "../../api/problems.ts"
 import { groupPhrase } from "../../core/groupPhrase.ts"
+import { votersOf } from "../../engines/core/survival.ts"
+import { leaderOf } from "../../engines/groups/core/groupView.ts"
 import { livingAgents } from "../../peers/gather.ts"
 import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
 import type { Workload } from "../drain/responses.ts"
@@ -39,18 +41,19 @@ export const groupWorkloads = Effect.gen(function* () {
     const ownPlacer = node === self ? yield* placer : undefined
     const isByHand = ownPlacer?.evacuates === false && !(isPlatform() && (yield* replicasLeave(node, decided)))
     const view = yield* observer.situation
-    const led = view.groups.flatMap(({ group, replicas }): ReadonlyArray<Workload> => {
-      const leader = replicas.find(({ role }) => role === "leader")
+    const led = view.groups.flatMap((group): ReadonlyArray<Workload> => {
+      const { name } = group
+      const leader = leaderOf(group)
       if (leader === undefined || !nodesOf(leader).includes(node)) return []
       // A platform's agent stops watching a replica that has moved, perhaps before the others have seen the next leader.
       if (leader.agents.length === 0 && !(isPlatform() && livingAgents(all).includes(node)))
-        return [{ kind, name: group, stays: `${leader.id} has no live agent to move its leaders: start its agent` }]
-      if (isByHand && leader.agents.length > 0) return [{ kind, name: group, stays: byHand }]
-      const others = replicas.filter((replica) => replica !== leader && replica.role !== "nonVoter")
+        return [{ kind, name, stays: `${leader.member} has no live agent to move its leaders: start its agent` }]
+      if (isByHand && leader.agents.length > 0) return [{ kind, name, stays: byHand }]
+      const others = votersOf(group).filter((replica) => replica !== leader)
       if (others.length > 0 && others.every((other) => nodesOf(other).some((id) => drained.includes(id))))
-        return [{ kind, name: group, stays: "every other voter is drained too: undrain one" }]
-      const waitsFor = ownPlacer?.obstacleOf(group)
-      return [{ kind, name: group, ...(waitsFor !== undefined && { waitsFor }) }]
+        return [{ kind, name, stays: "every other voter is drained too: undrain one" }]
+      const waitsFor = ownPlacer?.obstacleOf(name)
+      return [{ kind, name, ...(waitsFor !== undefined && { waitsFor }) }]
     })
     const isAlive = all.some(({ id, state }) => id === node && state === "alive")
     return [...led, ...unreadGroups(view, node, isAlive)]
@@ -71,10 +74,10 @@ export const groupWorkloads = Effect.gen(function* () {
 const groupsNeeding = Effect.fnUntraced(function* (node: string, leaving: ReadonlySet<string>) {
   const nodesOf = nodesOfReplica(yield* (yield* Membership).members)
   const { groups } = yield* (yield* Groups).observer.situation
-  const names = groups.flatMap(({ group, replicas }) => {
-    const voters = replicas.filter(({ role }) => role !== "nonVoter")
-    const able = voters.filter((one) => one.answers !== false && !nodesOf(one).some((id) => leaving.has(id)))
-    return voters.length > 1 && able.length > 0 && able.every((one) => nodesOf(one).includes(node)) ? group : []
+  const names = groups.flatMap((group) => {
+    const voters = votersOf(group)
+    const able = voters.filter((one) => one.state !== "down" && !nodesOf(one).some((id) => leaving.has(id)))
+    return voters.length > 1 && able.length > 0 && able.every((one) => nodesOf(one).includes(node)) ? group.name : []
   })
   const [first, ...others] = names
   if (first === undefined) return undefined
@@ -88,12 +91,12 @@ const groupsNeeding = Effect.fnUntraced(function* (node: string, leaving: Readon
 const checkGroupPin = Effect.fnUntraced(function* (group: string, node: string, { drained }: Decided) {
   const { observer, placer } = yield* Groups
   const { groups } = yield* observer.situation
-  const view = groups.find((known) => known.group === group)
+  const view = groups.find((known) => known.name === group)
   if (view === undefined) {
     const known =
       groups.length === 0
         ? "no agent manages an engine with groups"
-        : `known: ${fewOf(groups.map((other) => other.group))}`
+        : `known: ${fewOf(groups.map((other) => other.name))}`
     return yield* new NotThere({ detail: `there is no group ${group}; ${known}` })
   }
   const members = yield* (yield* Membership).members
@@ -108,8 +111,8 @@ const checkGroupPin = Effect.fnUntraced(function* (group: string, node: string, 
   }
   const { replica } = target
   // `findTarget` accepts the present leader even on a draining node.
-  const draining = view.replicas
-    .filter(({ id }) => id === replica)
+  const draining = view.copies
+    .filter(({ member }) => member === replica)
     .flatMap(nodesOfReplica(members))
     .find((name) => drained.includes(name))
   if (draining !== undefined)

@@ -5,7 +5,7 @@ import { Duration, Effect, Option } from "effect"
 import { CurrentConfig } from "../../config/CurrentConfig.ts"
 import type { GroupsSeen } from "../../engines/core/chooseReadings.ts"
 import { EngineHealth, type EngineReport } from "../../engines/EngineHealth.ts"
-import type { GroupView, ReplicaView } from "../../engines/groups/core/groupView.ts"
+import type { PolledGroup, PolledReplica } from "../../engines/groups/core/groupView.ts"
 import { replicaKey } from "../../engines/groups/core/replicaHealth.ts"
 import { groupsReading, replicasById } from "../../engines/groups/groupsReading.ts"
 import type { PeerNetwork } from "../../peers/PeerNetwork.ts"
@@ -98,17 +98,16 @@ const groupsByEngine = (
   engines: ReadonlyArray<{ readonly name: string; readonly prefix: string; isHosted?(): boolean }>
 ): ReadonlyArray<GroupsSeen> => {
   const listed = new Set(own?.groups.map(({ group }) => group))
-  const ownReplicas = new Set(
-    groups.filter(({ group }) => listed.has(group)).flatMap(({ replicas }) => replicas.map(replicaKey))
-  )
+  const keysOf = ({ copies }: PolledGroup) => copies.map(({ address, member }) => replicaKey({ id: member, address }))
+  const ownReplicas = new Set(groups.filter(({ name }) => listed.has(name)).flatMap(keysOf))
   // An engine node may list only the groups of which it has a replica.
   const isPlatform = engines.some((engine) => engine.isHosted?.() === true)
-  const isOwn = ({ group, replicas }: GroupView) =>
-    isPlatform || listed.has(group) || replicas.some((replica) => ownReplicas.has(replicaKey(replica)))
+  const isOwn = (group: PolledGroup) =>
+    isPlatform || listed.has(group.name) || keysOf(group).some((key) => ownReplicas.has(key))
   const byEngine = Map.groupBy(groups, (view) =>
-    isOwn(view) ? engines.find(({ prefix }) => view.group.startsWith(prefix)) : undefined
+    isOwn(view) ? engines.find(({ prefix }) => view.name.startsWith(prefix)) : undefined
   )
-  const agentsOf = (id: string, replicas: ReadonlyArray<ReplicaView>) => [
+  const agentsOf = (id: string, replicas: ReadonlyArray<PolledReplica>) => [
     ...new Set(replicas.flatMap(({ agents }) => agents)),
     ...gone.filter((agent) => agent.replicas.includes(id)).map((agent) => agent.id)
   ]

@@ -9,6 +9,7 @@ import { listOf } from "../../api/listOf.ts"
 import { serve } from "../../api/Routes.ts"
 import { CurrentConfig } from "../../config/CurrentConfig.ts"
 import { arePeersProven } from "../../config/peerTrust.ts"
+import { leaderOf } from "../../engines/groups/core/groupView.ts"
 import { Groups } from "../groups/Groups.ts"
 import { othersAnswers } from "../groups/reports/peerAnswers.ts"
 import { DecisionsApi, LocalityGroup } from "./api.ts"
@@ -56,8 +57,8 @@ const mayForward = Effect.gen(function* () {
  */
 const explainedBesideLeader = Effect.fnUntraced(function* (group: string) {
   if (!(yield* mayForward)) return undefined
-  const view = (yield* (yield* Groups).observer.situation).groups.find((known) => known.group === group)
-  const agents = view?.replicas.find(({ role }) => role === "leader")?.agents ?? []
+  const view = (yield* (yield* Groups).observer.situation).groups.find((known) => known.name === group)
+  const agents = (view && leaderOf(view)?.agents) ?? []
   const [agent] = agents
   if (agent === undefined || agents.includes((yield* Membership).self)) return undefined
   const response = yield* forwardTo(agent)

@@ -8,7 +8,7 @@ import { noServer, serverLabel } from "../../core/labels.ts"
 import type { NamedReading } from "../../engines/core/chooseReadings.ts"
 import { titleOf } from "../../engines/core/leadership.ts"
 import { EngineHealth } from "../../engines/EngineHealth.ts"
-import type { GroupView } from "../../engines/groups/core/groupView.ts"
+import type { PolledGroup } from "../../engines/groups/core/groupView.ts"
 import { lagAtAgent } from "../../engines/readForStop.ts"
 import { livingAgents } from "../../peers/gather.ts"
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
@@ -63,10 +63,10 @@ const readObstacle = OpenEngines.use(({ all }) =>
 )
 
 /** The agents' own transfers come first: they enter the history, and never meet a move of slots. */
-const routesOf = Effect.fnUntraced(function* (engines: ReadonlyArray<NamedReading>, views: ReadonlyArray<GroupView>) {
+const routesOf = Effect.fnUntraced(function* (engines: ReadonlyArray<NamedReading>, views: ReadonlyArray<PolledGroup>) {
   const { all } = yield* OpenEngines
   const hasPrimaries = (yield* Ref.get((yield* Groups).primaries)) !== undefined
-  const byId = new Map(views.map((view) => [view.group, view]))
+  const byId = new Map(views.map((view) => [view.name, view]))
   return engines.flatMap(({ name, reading }) => {
     const open = all.find((one) => one.name === name)
     const handOver = open?.session().handOver
@@ -76,8 +76,8 @@ const routesOf = Effect.fnUntraced(function* (engines: ReadonlyArray<NamedReadin
       if (handOver !== undefined && (choosesSuccessor === true || !hasPrimaries)) return [{ title, choosesSuccessor }]
       if (group.rule === "promotion") return [{ title, id: group.leader }]
       const view = byId.get(`${name}/${driverIdOf(group)}`) ?? byId.get(driverIdOf(group))
-      const from = view?.replicas.filter(({ agents }) => agents.length > 0).map(({ id }) => id)
-      return view === undefined ? [] : [{ title, id: view.group, from }]
+      const from = view?.copies.filter(({ agents }) => agents.length > 0).map(({ member }) => member)
+      return view === undefined ? [] : [{ title, id: view.name, from }]
     })
   })
 })

@@ -1,7 +1,8 @@
 /** The notes that only `coterie check` gives: they are about the address and the credentials that it was given. */
 import { fewOf, type Rule, rule } from "@coterie/election/rules"
 
-import type { GroupView } from "../../../engines/groups/core/groupView.ts"
+import { votersOf } from "../../../engines/core/survival.ts"
+import type { PolledGroup } from "../../../engines/groups/core/groupView.ts"
 
 /** What the nodes of an engine with groups have shown. */
 export interface CheckFacts {
@@ -11,7 +12,7 @@ export interface CheckFacts {
   readonly url: string
   /** With the address that each advertises to clients. */
   readonly nodes: ReadonlyArray<{ readonly name: string; readonly url: string }>
-  readonly views: ReadonlyArray<GroupView>
+  readonly views: ReadonlyArray<PolledGroup>
 }
 
 const when = (holds: boolean) => (holds ? [{ members: [] }] : [])
@@ -33,10 +34,7 @@ const noGroups = rule({
 const oneVoter = rule({
   code: "check.oneVoter",
   level: "note",
-  detect: ({ views }: CheckFacts) =>
-    when(
-      views.length > 0 && views.every(({ replicas }) => replicas.filter(({ role }) => role !== "nonVoter").length === 1)
-    ),
+  detect: ({ views }: CheckFacts) => when(views.length > 0 && views.every((group) => votersOf(group).length === 1)),
   summary: () => "there is only one voter, so leadership has nowhere to go",
   remedy: "if you expected more, run check at another member too",
   page: {
@@ -52,7 +50,7 @@ const peerPort = rule({
   detect: ({ nodes, url, views }: CheckFacts) =>
     when(
       nodes.every((node) => node.url !== url) &&
-        views.some(({ replicas }) => replicas.some(({ address }) => address === addressOf(url)))
+        views.some(({ copies }) => copies.some(({ address }) => address === addressOf(url)))
     ),
   summary: (_, { title, url }) => `${addressOf(url)} is the port for ${title}'s peers`,
   remedy: (_, { usualPort }) => `clients and agents use another one, usually ${usualPort}`,

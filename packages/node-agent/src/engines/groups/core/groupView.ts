@@ -1,55 +1,59 @@
 /**
- * The engine's groups, combined from what each node observes. Every agent gets the same result from the same
- * observations.
+ * Combines what each node observes into the engine's groups. They have the model of an inspection, so the same rules
+ * apply to both. Every agent gets the same result from the same observations.
  */
-import type { ReplicaGroup } from "@coterie/election"
+import type { ReplicaCopy, ReplicaGroup } from "@coterie/election"
 
 import type { GroupObservation } from "../GroupObservation.ts"
 import { type Healths, ownReplica, replicaKey, type ReplicaName } from "./replicaHealth.ts"
 
-/** One replica of a group. */
-export interface ReplicaView extends ReplicaName {
-  readonly role: "leader" | "voter" | "nonVoter"
-  /** Undefined if unknown. */
-  readonly answers: boolean | undefined
-  /** Why it does not answer. */
-  readonly detail?: string | undefined
-  /** Its silence is a timeout. */
-  readonly isTimeout?: boolean | undefined
+/**
+ * A replica, with what only a poll knows of it. A poll cannot see a replica fall behind, so one that responds is
+ * current.
+ */
+export interface PolledReplica extends ReplicaCopy {
+  /** Why it is down, and whether that is a timeout. */
+  readonly detail: string | undefined
+  readonly isTimeout: boolean | undefined
+  /** The engine's replication address; empty where it gives none. */
+  readonly address: string
   /** Living agents beside it, sorted. */
   readonly agents: ReadonlyArray<string>
-  /** Expected ms of a write with this replica as leader. */
-  readonly costMillis?: number | undefined
-  readonly version?: string | undefined
+  /** Expected ms of a write with this replica as leader; undefined if that is unknown, or if it must not lead. */
+  readonly costMillis: number | undefined
+  readonly version: string | undefined
   /** The last log entry that it has applied. */
-  readonly position?: number | undefined
+  readonly position: number | undefined
   /** Log entries that the leader has applied and this replica has not. The two readings are up to about a second apart. */
-  readonly lag?: number | undefined
+  readonly lag: number | undefined
 }
 
-/** One group of the engine. */
-export interface GroupView {
-  readonly group: string
-  readonly leader: string | undefined
-  readonly term: number | undefined
-  /** Sorted by id, those without a vote last; empty when no agent has ever seen the group. */
-  readonly replicas: ReadonlyArray<ReplicaView>
+/** A group, with what only a poll knows of it. Its `name` is its id among all engines. */
+export interface PolledGroup extends ReplicaGroup {
+  /** Sorted by name, those without a vote last; empty when no agent has ever seen the group. */
+  readonly copies: ReadonlyArray<PolledReplica>
   /** Foreign replicas: agents beside a replica of another engine cluster that has a group of the same name. */
   readonly strangers: ReadonlyArray<{ readonly agent: string; readonly replica: string }>
 }
 
-/** The group as a part of the engine's reading. A replica that responds counts as current. */
-export const replicaGroupOf = ({ group, leader, replicas }: GroupView): ReplicaGroup => ({
-  kind: "group",
-  name: group,
-  rule: "quorum",
-  leader,
-  copies: replicas.map(({ answers, id, role }) => ({
-    member: id,
-    canLead: role !== "nonVoter",
-    state: answers === undefined ? "unknown" : answers ? "current" : "down"
-  }))
-})
+/** The replica that leads. */
+export const leaderOf = ({ copies, leader }: PolledGroup): PolledReplica | undefined =>
+  copies.find(({ canLead, member }) => canLead && member === leader)
+
+/** The replica as `check` and `coterie engine` report it. */
+export const replicaReport = (
+  { leader }: PolledGroup,
+  { address, canLead, lag, member, position, state, version }: PolledReplica
+) =>
+  ({
+    id: member,
+    address,
+    role: canLead ? (member === leader ? "leader" : "voter") : "nonVoter",
+    answers: state === "unknown" ? undefined : state !== "down",
+    version,
+    position,
+    lag
+  }) as const
 
 interface Reading {
   readonly agent: string
@@ -60,7 +64,7 @@ interface Reading {
 export const viewGroups = (
   observations: ReadonlyArray<{ readonly agent: string; readonly groups: ReadonlyArray<GroupObservation> }>,
   healths: Healths
-): ReadonlyArray<GroupView> => {
+): ReadonlyArray<PolledGroup> => {
   const readings = Map.groupBy(
     observations.flatMap(({ agent, groups }) => groups.map((observation): Reading => ({ agent, observation }))),
     ({ observation }) => observation.group
@@ -70,18 +74,10 @@ export const viewGroups = (
     .map(([group, found]) => viewGroup(group, found, healths))
 }
 
-/** Replicas of unknown reachability, each listed once with one of its groups. */
-export const unknownReplicas = (
-  groups: ReadonlyArray<GroupView>
-): ReadonlyArray<{ readonly group: string; readonly replica: ReplicaName }> => {
-  const unknown = new Map<string, { readonly group: string; readonly replica: ReplicaName }>()
-  for (const { group, replicas } of groups)
-    for (const { address, answers, id } of replicas)
-      if (answers === undefined) unknown.set(replicaKey({ id, address }), { group, replica: { id, address } })
-  return [...unknown.values()]
-}
+/** Placement gives this cost to a replica that must not lead. */
+const barredCost = 1e9
 
-const viewGroup = (group: string, readings: ReadonlyArray<Reading>, healths: Healths): GroupView => {
+const viewGroup = (group: string, readings: ReadonlyArray<Reading>, healths: Healths): PolledGroup => {
   const [store = [], ...otherClusters] = clustersIn(readings)
   const best = bestOf(store)
   const beside = Map.groupBy(store, ({ observation }) => observation.self)
@@ -89,31 +85,34 @@ const viewGroup = (group: string, readings: ReadonlyArray<Reading>, healths: Hea
   const costs = ofLeader.find((observation) => observation.costs !== undefined)?.costs
   const written = ofLeader.find(({ trouble }) => trouble === undefined)?.applied
 
-  const viewReplica = ({ address, id }: ReplicaName, role: ReplicaView["role"]): ReplicaView => {
+  const viewReplica = ({ address, id }: ReplicaName, canLead: boolean): PolledReplica => {
     const health = healths.get(replicaKey({ id, address }))
+    const cost = costs?.[id] ?? barredCost
     const there = beside.get(id) ?? []
     const { applied, version } = there.find(({ observation }) => observation.trouble === undefined)?.observation ?? {}
     return {
-      id,
+      member: id,
       address,
-      role,
-      answers: health?.answers,
+      canLead,
+      state: health === undefined ? "unknown" : health.answers ? "current" : "down",
       detail: health?.detail,
       isTimeout: health?.isTimeout,
       agents: there.map(({ agent }) => agent).toSorted(),
-      costMillis: costs?.[id],
+      costMillis: cost < barredCost ? cost : undefined,
       version,
       position: applied,
       lag: written === undefined || applied === undefined ? undefined : Math.max(0, written - applied)
     }
   }
   return {
-    group,
+    kind: "group",
+    name: group,
+    rule: "quorum",
     leader: best?.leader,
     term: best?.term,
-    replicas: [
-      ...(best?.voters ?? []).map((voter) => viewReplica(voter, voter.id === best?.leader ? "leader" : "voter")),
-      ...(best?.nonVoters ?? []).map((replica) => viewReplica(replica, "nonVoter"))
+    copies: [
+      ...(best?.voters ?? []).map((voter) => viewReplica(voter, true)),
+      ...(best?.nonVoters ?? []).map((replica) => viewReplica(replica, false))
     ],
     strangers: otherClusters
       .flat()

@@ -2,7 +2,7 @@
  * Combines what all agents observe. The result is cheap to get, and supplies the engine's reading and the facts about
  * the agents.
  */
-import type { GroupView } from "../../../engines/groups/core/groupView.ts"
+import type { PolledGroup } from "../../../engines/groups/core/groupView.ts"
 import type { AgentObservation } from "../observe/Observation.ts"
 
 /** An agent that is dead or has left. */
@@ -26,7 +26,7 @@ export interface GoneAgent {
 export interface ClusterView {
   /** What each live agent sees. */
   readonly observations: ReadonlyArray<AgentObservation>
-  readonly groups: ReadonlyArray<GroupView>
+  readonly groups: ReadonlyArray<PolledGroup>
   readonly gone: ReadonlyArray<GoneAgent>
   /** Why live agents are missing from `observations`, by agent. */
   readonly unread?: ReadonlyMap<string, string>

@@ -2,10 +2,10 @@
  * Detects leader changes, and finds the transfer that caused each. A change that no agent requested is missed if it is
  * undone between two observations.
  */
+import type { ReplicaGroup } from "@coterie/election"
 import { fewOf } from "@coterie/election/rules"
 
 import { groupPhrase } from "../../../core/groupPhrase.ts"
-import type { GroupView } from "../../../engines/groups/core/groupView.ts"
 import type { HandOver, LeaderCause, LeaderChange } from "../history/LeaderChange.ts"
 import type { AgentObservation } from "../observe/Observation.ts"
 
@@ -13,8 +13,8 @@ import type { AgentObservation } from "../observe/Observation.ts"
 export type Leaders = ReadonlyMap<string, string>
 
 /** The current leaders. A group without a leader keeps its last one, so that its re-election is not a change. */
-export const leadersOf = (groups: ReadonlyArray<GroupView>, before: Leaders = new Map()): Leaders =>
-  new Map(groups.flatMap(({ group, leader = before.get(group) }) => (leader === undefined ? [] : [[group, leader]])))
+export const leadersOf = (groups: ReadonlyArray<ReplicaGroup>, before: Leaders = new Map()): Leaders =>
+  new Map(groups.flatMap(({ name, leader = before.get(name) }) => (leader === undefined ? [] : [[name, leader]])))
 
 /** The last leader of each group in this history, which has the oldest change first. */
 export const lastLeaders = (changes: ReadonlyArray<LeaderChange>): Leaders =>
@@ -33,10 +33,10 @@ export const transfersIn = ({
 /** The groups whose leader has changed, each with its cause if one of these transfers explains it. */
 export const leaderChanges = (
   before: Leaders,
-  groups: ReadonlyArray<GroupView>,
+  groups: ReadonlyArray<ReplicaGroup>,
   handOvers: ReadonlyArray<AgentTransfer>
 ): ReadonlyArray<LeaderChange> =>
-  groups.flatMap(({ group, leader, term }) => {
+  groups.flatMap(({ leader, name: group, term }) => {
     const from = before.get(group)
     if (leader === undefined || from === undefined || from === leader) return []
     return changesSince(from, { group, to: leader, term }, handOvers)

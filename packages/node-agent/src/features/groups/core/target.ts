@@ -2,7 +2,7 @@
 import { listed } from "@coterie/election/rules"
 
 import { groupPhrase } from "../../../core/groupPhrase.ts"
-import type { GroupView, ReplicaView } from "../../../engines/groups/core/groupView.ts"
+import type { PolledGroup, PolledReplica } from "../../../engines/groups/core/groupView.ts"
 import { nodesOfReplica } from "./planNodes.ts"
 
 export interface Neighbour {
@@ -25,35 +25,40 @@ export interface Unfit {
 
 /** Finds the replica that has this name, else the one beside the agent of this name. The leader itself is fit. */
 export const findTarget = (
-  { group, replicas }: GroupView,
+  { copies, leader, name: group }: PolledGroup,
   name: string,
   members: ReadonlyArray<Neighbour>
 ): Fit | Unfit => {
   const nodesOf = nodesOfReplica(members)
-  const found = replicas.find(({ id }) => id === name) ?? replicas.find((replica) => nodesOf(replica).includes(name))
-  const drains = (replica: ReplicaView) =>
+  const found =
+    copies.find(({ member }) => member === name) ?? copies.find((replica) => nodesOf(replica).includes(name))
+  const drains = (replica: PolledReplica) =>
     members.find(({ id, isDraining }) => isDraining && nodesOf(replica).includes(id))
 
-  const others = replicas.filter(
+  const others = copies.filter(
     (replica) =>
-      replica !== found && replica.role === "voter" && replica.answers !== false && drains(replica) === undefined
+      replica !== found &&
+      replica.canLead &&
+      replica.member !== leader &&
+      replica.state !== "down" &&
+      drains(replica) === undefined
   )
   const unfit = (reason: Unfit["reason"], detail: string): Unfit => {
     const choice =
       others.length === 0
         ? ""
         : `; choose ${listed(
-            others.map(({ id }) => id),
+            others.map(({ member }) => member),
             "or"
           )}`
     return { _tag: "Unfit", reason, detail: `${detail}${choice}` }
   }
   if (found === undefined) return unfit("unknownMember", `${name} has no replica of ${groupPhrase(group)}`)
-  const { answers, id, role } = found
-  if (role === "nonVoter") return unfit("notEligible", `${id} has no vote in ${groupPhrase(group)}`)
-  if (answers === false) return unfit("notAlive", `${id} does not answer: start it`)
+  const { canLead, member: id, state } = found
+  if (!canLead) return unfit("notEligible", `${id} has no vote in ${groupPhrase(group)}`)
+  if (state === "down") return unfit("notAlive", `${id} does not answer: start it`)
   const draining = drains(found)
-  return draining === undefined || role === "leader"
+  return draining === undefined || id === leader
     ? { _tag: "Fit", replica: id }
     : unfit("draining", `${draining.id} is draining and would give leadership up again`)
 }

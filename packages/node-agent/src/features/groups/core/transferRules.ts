@@ -1,12 +1,12 @@
 /** Decides which agent carries out a manual transfer, and how its outcome is reported. */
-import type { GroupView } from "../../../engines/groups/core/groupView.ts"
+import type { PolledGroup } from "../../../engines/groups/core/groupView.ts"
 import type { LeaderCause, LeaderChange } from "../history/LeaderChange.ts"
 import type { ClusterView } from "./clusterView.ts"
 
 /** Whether the name is that of a live agent that has not yet said which replica is its own, as just after a start. */
 export const isUnheard = ({ groups, observations }: ClusterView, name: string, state: string | undefined): boolean =>
   (state === "alive" || state === "suspect") &&
-  !groups.some(({ replicas }) => replicas.some(({ id }) => id === name)) &&
+  !groups.some(({ copies }) => copies.some(({ member }) => member === name)) &&
   observations.every(({ agent }) => agent !== name)
 
 export interface TransferRoute {
@@ -23,8 +23,8 @@ export interface TransferRoute {
 
 /** The local engine node is asked first if it can be: it knows of a new leader before the agents have told each other. */
 export const routeTransfer = ({ groups, observations }: ClusterView, group: string, self: string): TransferRoute => {
-  const view = groups.find((known) => known.group === group)
-  const from = view?.replicas.find(({ agents }) => agents.includes(self))?.id
+  const view = groups.find(({ name }) => name === group)
+  const from = view?.copies.find(({ agents }) => agents.includes(self))?.member
   const isLedElsewhere = view?.leader !== undefined && view.leader !== from
   const own = observations.find(({ agent }) => agent === self)
   const hasFailed = (own?.trouble ?? own?.groups.find((known) => known.group === group)?.trouble) !== undefined
@@ -32,8 +32,8 @@ export const routeTransfer = ({ groups, observations }: ClusterView, group: stri
 }
 
 /** The other agent that can transfer what this replica leads; undefined if it has none. */
-export const agentOfLeader = ({ replicas }: GroupView, leader: string, self: string): string | undefined =>
-  replicas.find(({ id }) => id === leader)?.agents.find((id) => id !== self)
+export const agentOfLeader = ({ copies }: PolledGroup, leader: string, self: string): string | undefined =>
+  copies.find(({ member }) => member === leader)?.agents.find((id) => id !== self)
 
 /** How the engine's refusals are answered, by their tag. One that is not listed means that the engine is unavailable. */
 export const engineRefusals: Readonly<

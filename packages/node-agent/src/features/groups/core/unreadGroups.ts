@@ -13,13 +13,13 @@ export const unreadGroups = (view: ClusterView, node: string, isAlive: boolean):
     ({ agent, groups }) => agent === node || groups.some(({ self }) => self === node)
   )
   // Without an agent beside the node, only the other agents' lists show what it leads.
-  const isReplica = view.groups.some(({ replicas }) => replicas.some(({ id }) => id === node))
+  const isReplica = view.groups.some(({ copies }) => copies.some(({ member }) => member === node))
   const cut = (beside.length === 0 && isReplica ? view.observations : beside).find(
     ({ unlisted }) => unlisted !== undefined
   )
   if (cut !== undefined) return [{ ...unread, stays: `${node} may lead further groups, because ${cut.unlisted}` }]
   const failure = beside.length === 0 && isAlive && view.groups.length > 0 ? view.unread?.get(node) : undefined
-  const led = new Set(view.groups.filter(({ leader }) => leader !== undefined).map(({ group }) => group))
+  const led = new Set(view.groups.filter(({ leader }) => leader !== undefined).map(({ name }) => name))
   const [detail = failure] = beside.flatMap((observation) => troublesOf(observation, led))
   return detail === undefined ? [] : [{ ...unread, waitsFor: `what ${node} leads cannot be read; ${detail}` }]
 }

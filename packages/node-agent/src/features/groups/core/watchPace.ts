@@ -109,6 +109,6 @@ export const faultsIn = ({ groups, observations }: ClusterView): string =>
   JSON.stringify([
     observations.filter(hasProblem).map(({ agent }) => agent),
     observations[0]?.groups.flatMap(({ alarms, group }) => (alarms === undefined ? [] : [group, alarms])),
-    groups.filter(({ leader }) => leader === undefined).map(({ group }) => group),
-    [...new Set(groups.flatMap(({ replicas }) => replicas.map(({ answers, id }) => `${id} ${answers}`)))]
+    groups.filter(({ leader }) => leader === undefined).map(({ name }) => name),
+    [...new Set(groups.flatMap(({ copies }) => copies.map(({ member, state }) => `${member} ${state}`)))]
   ])

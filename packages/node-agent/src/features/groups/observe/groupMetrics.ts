@@ -1,8 +1,8 @@
 /** Exports metrics about the engine's groups. */
 import { Effect, Metric } from "effect"
 
-import type { GroupView } from "../../../engines/groups/core/groupView.ts"
-import { countVoters } from "../../../engines/groups/core/quorum.ts"
+import { countVoters } from "../../../engines/core/survival.ts"
+import { leaderOf, type PolledGroup } from "../../../engines/groups/core/groupView.ts"
 import type { AgentObservation } from "./Observation.ts"
 
 const engineUp = Metric.gauge("store_engine_up", {
@@ -32,20 +32,20 @@ const leaderChangesTotal = Metric.counter("store_leader_changes_total", {
 /** Returns a function that updates the metrics from a view. It reports nothing if the agent manages no engine. */
 export const makeGroupMetrics = () => {
   let lastLeaders = new Map<string, string | undefined>()
-  return Effect.fnUntraced(function* (own: AgentObservation | undefined, groups: ReadonlyArray<GroupView>) {
+  return Effect.fnUntraced(function* (own: AgentObservation | undefined, groups: ReadonlyArray<PolledGroup>) {
     if (own === undefined || (own.groups.length === 0 && own.trouble === undefined)) return
     const isUp = own.trouble === undefined && own.groups.every(({ trouble }) => trouble === undefined)
     yield* Metric.update(engineUp, isUp ? 1 : 0)
     yield* Metric.update(allGroups, groups.length)
     yield* Metric.update(leaderless, groups.filter(({ leader }) => leader === undefined).length)
     yield* Metric.update(atRisk, groups.filter(isAtRisk).length)
-    yield* Metric.update(ledHere, groups.filter((group) => isLedBeside(group, own.agent)).length)
+    yield* Metric.update(ledHere, groups.filter((group) => leaderOf(group)?.agents.includes(own.agent) === true).length)
 
     const changed = groups.filter(
-      ({ group, leader }) => leader !== undefined && leader !== (lastLeaders.get(group) ?? leader)
+      ({ leader, name }) => leader !== undefined && leader !== (lastLeaders.get(name) ?? leader)
     )
     yield* Metric.update(leaderChangesTotal, changed.length)
-    lastLeaders = new Map(groups.map(({ group, leader }) => [group, leader ?? lastLeaders.get(group)]))
+    lastLeaders = new Map(groups.map(({ leader, name }) => [name, leader ?? lastLeaders.get(name)]))
 
     const [worst] = groups.map(countVoters).toSorted((a, b) => a.alive - a.needed - (b.alive - b.needed))
     if (worst === undefined) return
@@ -55,10 +55,7 @@ export const makeGroupMetrics = () => {
 }
 
 /** A complete group of one or two voters cannot lose one either, but that is by design. */
-const isAtRisk = (group: GroupView): boolean => {
+const isAtRisk = (group: PolledGroup): boolean => {
   const { alive, needed, voters } = countVoters(group)
   return alive === needed && alive < voters
 }
-
-const isLedBeside = ({ replicas }: GroupView, agent: string): boolean =>
-  replicas.some(({ agents, role }) => role === "leader" && agents.includes(agent))

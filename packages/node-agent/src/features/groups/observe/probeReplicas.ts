@@ -3,7 +3,7 @@ import type { ConsensusError, ConsensusGroups } from "@coterie/election"
 import { PeerCall, type PeerCalls } from "@coterie/membership"
 import { Effect, Schema } from "effect"
 
-import { type GroupView, unknownReplicas } from "../../../engines/groups/core/groupView.ts"
+import type { PolledGroup } from "../../../engines/groups/core/groupView.ts"
 import { failedWith, type ReplicaHealth, replicaKey } from "../../../engines/groups/core/replicaHealth.ts"
 import { engineTimeout, unreachableReplicas } from "../../../engines/groups/readGroups.ts"
 import type { AgentObservation } from "./Observation.ts"
@@ -42,18 +42,22 @@ export const answerProbes = (calls: PeerCalls["Service"], engine: Engine) =>
 export const askUnknown = Effect.fnUntraced(function* (
   { calls, groups: engine }: { readonly calls: PeerCalls["Service"]; readonly groups: Engine },
   observations: ReadonlyArray<AgentObservation>,
-  views: ReadonlyArray<GroupView>
+  views: ReadonlyArray<PolledGroup>
 ) {
-  const unknown = unknownReplicas(views)
+  // Groups share their replicas, and one probe of each is enough.
+  const unknown = new Map<string, (typeof Asked.Type)[number]>()
+  for (const { copies, name: group } of views)
+    for (const { address, member: id, state } of copies)
+      if (state === "unknown") unknown.set(replicaKey({ id, address }), { group, replica: id })
   const helper = observations.find(({ groups }) => groups.length > 0 && groups.every(({ trouble }) => !trouble))
-  if (unknown.length === 0 || helper === undefined) return []
-  const asked = unknown.map(({ group, replica }) => ({ group, replica: replica.id }))
+  if (unknown.size === 0 || helper === undefined) return []
+  const asked = [...unknown.values()]
   const found = yield* helper === observations[0]
     ? reachAll(engine, asked)
     : Effect.orElseSucceed(probeCall.call(calls, helper.agent, asked), () => [])
-  return unknown.flatMap(({ replica }, index) => {
+  return [...unknown.keys()].flatMap((key, index) => {
     const health = found[index] ?? undefined
-    return health === undefined ? [] : [[replicaKey(replica), health] as const]
+    return health === undefined ? [] : [[key, health] as const]
   })
 })
 

@@ -33,7 +33,7 @@ export const groupLeaderReport = Effect.fnUntraced(function* (group: string) {
 
 const leaderHeard = Effect.fnUntraced(function* (group: string) {
   const situation = yield* (yield* Groups).observer.situation
-  const { leader, term } = situation.groups.find((known) => known.group === group) ?? {}
+  const { leader, term } = situation.groups.find((known) => known.name === group) ?? {}
   if (leader === undefined) return undefined
   return {
     schema: "leader/v1",

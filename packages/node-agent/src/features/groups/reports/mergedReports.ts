@@ -1,8 +1,8 @@
 /** Merges several agents' reports. Each entry comes from the agent that is responsible for it. */
 import type { PlacementDecision } from "@coterie/locality"
 
-import { type GroupView, outranks } from "../../../engines/groups/core/groupView.ts"
-import { isQuorumLost } from "../../../engines/groups/core/quorum.ts"
+import { isQuorumLost } from "../../../engines/core/survival.ts"
+import { type PolledGroup, outranks } from "../../../engines/groups/core/groupView.ts"
 import { judgeGroups } from "../../../engines/groups/groupsReading.ts"
 import type { GroupReport, GroupsReport } from "../responses.ts"
 import type { OthersAnswers } from "./peerAnswers.ts"
@@ -36,11 +36,11 @@ export const mergeGroups = (own: GroupsReport, { answers, missing }: OthersAnswe
 /** Adds the diagnosis of all agents together: an engine node without a quorum only reports an election. */
 export const withDiagnosis = (
   report: GroupsReport,
-  views: ReadonlyArray<GroupView>,
+  views: ReadonlyArray<PolledGroup>,
   muted: ReadonlyArray<string>
 ): GroupsReport => {
   const problems = judgeGroups(views, muted)
-  const lost = new Set(views.filter(isQuorumLost).map(({ group }) => group))
+  const lost = new Set(views.filter(isQuorumLost).map(({ name }) => name))
   const groups = report.groups.map((row) => (lost.has(row.group) ? Object.assign({}, row, { quorumLost: true }) : row))
   return { ...report, groups, ...(problems.length > 0 && { problems }) }
 }

@@ -4,9 +4,9 @@ import { Membership, monotonicMillis } from "@coterie/membership"
 import { DateTime, Effect, Ref } from "effect"
 
 import { NotThere } from "../../../api/problems.ts"
+import { countVoters } from "../../../engines/core/survival.ts"
 import { EngineHealth, findingsOf } from "../../../engines/EngineHealth.ts"
-import type { GroupView, ReplicaView } from "../../../engines/groups/core/groupView.ts"
-import { countVoters } from "../../../engines/groups/core/quorum.ts"
+import { type PolledGroup, type PolledReplica, replicaReport } from "../../../engines/groups/core/groupView.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import { nodesOfReplica } from "../core/planNodes.ts"
 import { isBlank } from "../core/watchPace.ts"
@@ -37,17 +37,29 @@ export const storeReport = Effect.gen(function* () {
     return yield* new NotThere({ detail: "no agent manages an engine; set backend.kind" })
   const draining = yield* (yield* Overrides).drainingNodes
   const nodesOf = nodesOfReplica(yield* members)
-  const drains = (replica: ReplicaView) => nodesOf(replica).some((node) => draining.has(node))
   const agents = observations.filter((one) => one.groups.length > 0).map(({ agent }) => agent)
   const ages = yield* (yield* Ref.get(replicaAges))?.(agents) ?? Effect.undefined
-  const ageOf = (group: string, replica: ReplicaView) =>
-    Math.min(...replica.agents.map((agent) => ages?.get(agent)?.get(group) ?? Infinity))
+  const storeReplica = (group: PolledGroup, replica: PolledReplica): StoreReplica => {
+    const ageMillis = Math.min(...replica.agents.map((agent) => ages?.get(agent)?.get(group.name) ?? Infinity))
+    return {
+      writeMs: replica.costMillis,
+      ...replicaReport(group, replica),
+      detail: replica.detail,
+      agents: replica.agents,
+      ...(nodesOf(replica).some((node) => draining.has(node)) && { draining: true }),
+      ...(Number.isFinite(ageMillis) && { stalenessMs: Math.ceil(ageMillis) })
+    }
+  }
   const replication = reports.flatMap(({ reading }) => replicationOf(reading.groups))
   return {
     schema: "store/v1",
     node: self,
     asOf: yield* asOfObservations(observations),
-    groups: groups.map((view) => storeGroupReport(view, drains, ageOf)),
+    groups: groups.map((group) => {
+      const { copies, leader, name, term } = group
+      const { alive, needed } = countVoters(group)
+      return { group: name, leader, term, alive, needed, replicas: copies.map((one) => storeReplica(group, one)) }
+    }),
     members: reports.flatMap(({ reading }) => reading.members),
     ...(replication.length > 0 && { replication }),
     losses: reports.flatMap(({ diagnosis }) => diagnosis.losses),
@@ -64,35 +76,6 @@ const replicationOf = (groups: ReadonlyArray<ReplicaGroup>): NonNullable<StoreRe
       primary: leader,
       replicas: copies.map(({ member }) => member).filter((member) => member !== leader)
     }))
-
-const storeGroupReport = (
-  view: GroupView,
-  drains: (replica: ReplicaView) => boolean,
-  ageOf: (group: string, replica: ReplicaView) => number
-): StoreReport["groups"][number] => {
-  const { group, leader, replicas, term } = view
-  const { alive, needed } = countVoters(view)
-  return {
-    group,
-    leader,
-    term,
-    alive,
-    needed,
-    replicas: replicas.map((replica) => replicaReport(replica, drains(replica), ageOf(group, replica)))
-  }
-}
-
-const replicaReport = (
-  { costMillis, isTimeout: _isTimeout, ...replica }: ReplicaView,
-  draining: boolean,
-  ageMillis: number
-): StoreReplica => ({
-  // Placement gives 1e9 to a replica that must not lead.
-  writeMs: costMillis !== undefined && costMillis < 1e9 ? costMillis : undefined,
-  ...replica,
-  ...(draining ? { draining } : {}),
-  ...(Number.isFinite(ageMillis) ? { stalenessMs: Math.ceil(ageMillis) } : {})
-})
 
 /** The latest changes of leaders, of one group or of all and of the agents. */
 export const historyReport = Effect.fnUntraced(function* ({

@@ -35,7 +35,7 @@ const hasPrimaries = Effect.gen(function* () {
 /** Whether the name can only mean a shard. */
 export const isShard = Effect.fnUntraced(function* (name: string) {
   if (!(yield* hasPrimaries)) return false
-  return !(yield* (yield* Groups).observer.situation).groups.some(({ group }) => group === name)
+  return !(yield* (yield* Groups).observer.situation).groups.some((group) => group.name === name)
 })
 
 /** Answers here if this agent leads, or if the agents elect no leader. */

@@ -13,7 +13,7 @@ import { jsonAnswer } from "../../../api/jsonAnswer.ts"
 import { EngineUnavailable, MutationRefused, NotThere, TargetUnfit, TransferConflict } from "../../../api/problems.ts"
 import { groupPhrase } from "../../../core/groupPhrase.ts"
 import { findGroup } from "../../../engines/core/mayLead.ts"
-import type { GroupView } from "../../../engines/groups/core/groupView.ts"
+import type { PolledGroup } from "../../../engines/groups/core/groupView.ts"
 import { engineTimeout, silence } from "../../../engines/groups/readGroups.ts"
 import { EventLog } from "../../../runtime/events/EventLog.ts"
 import { pinnedReplica, pinOf } from "../../drain/core/pins.ts"
@@ -83,7 +83,7 @@ const transferOnce = Effect.fnUntraced(function* (wanted: Wanted) {
   const { group } = wanted
   const { engine, observer } = yield* Groups
   const cluster = yield* observer.situation
-  const view = cluster.groups.find((known) => known.group === group)
+  const view = cluster.groups.find(({ name }) => name === group)
   const to = view === undefined ? wanted.to : yield* targetIn(view, wanted.to)
   const forward =
     view === undefined
@@ -101,8 +101,8 @@ const transferOnce = Effect.fnUntraced(function* (wanted: Wanted) {
 /** The error when the engine does not report the group, and no other agent can take the request. */
 const failUnreadable = (
   problem: ReturnType<typeof refusal>,
-  groups: ReadonlyArray<GroupView>,
-  view: GroupView | undefined
+  groups: ReadonlyArray<PolledGroup>,
+  view: PolledGroup | undefined
 ) => {
   if (view !== undefined) return Effect.fail(new NoLeaderYet({ problem }))
   return Effect.fail(problem._tag === "NotThere" || groups.length === 0 ? problem : noSuchGroup(groups))
@@ -112,7 +112,7 @@ const failUnreadable = (
 const askEngine = Effect.fnUntraced(function* (
   engine: ConsensusGroups["Service"],
   move: Move,
-  view: GroupView | undefined
+  view: PolledGroup | undefined
 ) {
   const { group, stay, to } = move
   if (stay) yield* requirePins
@@ -157,15 +157,15 @@ const readStatus = (engine: ConsensusGroups["Service"], group: string) =>
     })
   )
 
-const noSuchGroup = (groups: ReadonlyArray<GroupView>) =>
+const noSuchGroup = (groups: ReadonlyArray<PolledGroup>) =>
   new NotThere({
     detail:
       groups.length === 0
         ? "no agent manages an engine; set backend.kind"
-        : `no such group; known: ${groups.map(({ group }) => group).join(", ")}`
+        : `no such group; known: ${groups.map(({ name }) => name).join(", ")}`
   })
 
-const targetIn = Effect.fnUntraced(function* (view: GroupView, to: string) {
+const targetIn = Effect.fnUntraced(function* (view: PolledGroup, to: string) {
   const drains = (members: ReadonlyArray<Neighbour>) => {
     const found = findTarget(view, to, members)
     return found._tag === "Unfit" && found.reason === "draining"
@@ -177,8 +177,8 @@ const targetIn = Effect.fnUntraced(function* (view: GroupView, to: string) {
 })
 
 /** Forwards the request to the agent beside the leader, which relies on this agent's check of the reading. */
-const forwardToLeader = Effect.fnUntraced(function* (wanted: Wanted, view: GroupView, leader: string | undefined) {
-  const { group } = view
+const forwardToLeader = Effect.fnUntraced(function* (wanted: Wanted, view: PolledGroup, leader: string | undefined) {
+  const { group } = wanted
   if (leader === undefined)
     return yield* new EngineUnavailable({
       detail: `${groupPhrase(group)} has no leader; coterie status says why`

@@ -129,8 +129,12 @@ const drainedPlaces = Effect.fnUntraced(function* (passedOver: Effect.Effect<Rea
     const drained = [...(yield* overrides.current).drained, ...(yield* passedOver)]
     if (drained.length === 0) return new Set<string>()
     const nodesOf = nodesOfReplica(yield* membership.members)
-    const replicas = (yield* observer.layout).groups.flatMap((group) => group.replicas)
-    return new Set(replicas.filter((replica) => nodesOf(replica).some((node) => drained.includes(node))).map(placeOf))
+    const replicas = (yield* observer.layout).groups.flatMap(({ copies }) => copies)
+    return new Set(
+      replicas
+        .filter((replica) => nodesOf(replica).some((node) => drained.includes(node)))
+        .map(({ address, member }) => placeOf({ id: member, address }))
+    )
   })
 })
 

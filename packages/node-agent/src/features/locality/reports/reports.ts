@@ -1,4 +1,6 @@
 /** The API's reports about leader placement: explanations, round trips, what-if plans and decisions. */
+import type { ReplicaGroup } from "@coterie/election"
+import { listed } from "@coterie/election/rules"
 import {
   freshnessAt,
   type GroupExplanation,
@@ -13,8 +15,7 @@ import { AssumptionUnreadable, NotThere } from "../../../api/problems.ts"
 import { asOf } from "../../../api/responses.ts"
 import { CurrentConfig } from "../../../config/CurrentConfig.ts"
 import { colocatedMember } from "../../../core/colocatedMember.ts"
-import type { GroupView } from "../../../engines/groups/core/groupView.ts"
-import { explainLostQuorum, isQuorumLost, silentVoters } from "../../../engines/groups/core/quorum.ts"
+import { absentVoters, isQuorumLost } from "../../../engines/core/survival.ts"
 import { judgeGroups } from "../../../engines/groups/groupsReading.ts"
 import { engineTimeout } from "../../../engines/groups/readGroups.ts"
 import { Status } from "../../../runtime/status/Status.ts"
@@ -49,7 +50,7 @@ export const explainGroupReport = Effect.fnUntraced(function* (group: string) {
     ({ message }) => new NotThere({ detail: message })
   )
   const since = yield* leaderSince(explanation)
-  const seen = (yield* (yield* Groups).observer.situation).groups.filter((view) => view.group === group)
+  const seen = (yield* (yield* Groups).observer.situation).groups.filter((view) => view.name === group)
   const stopped = seen.find(isQuorumLost)
   return {
     schema: "explain-group/v1",
@@ -60,7 +61,7 @@ export const explainGroupReport = Effect.fnUntraced(function* (group: string) {
 })
 
 /** One engine node cannot tell a lost quorum from an election, and costs from before the loss no longer hold. */
-const withoutQuorum = (explanation: GroupExplanation, view: GroupView): GroupExplanation => ({
+const withoutQuorum = (explanation: GroupExplanation, view: ReplicaGroup): GroupExplanation => ({
   ...explanation,
   leader: view.leader,
   term: view.term,
@@ -70,6 +71,12 @@ const withoutQuorum = (explanation: GroupExplanation, view: GroupView): GroupExp
   neededMillis: undefined,
   voters: []
 })
+
+/** Such as "no quorum, n2 and n3 do not answer". */
+const explainLostQuorum = (group: ReplicaGroup): string => {
+  const absent = absentVoters(group)
+  return `no quorum, ${listed(absent)} ${absent.length === 1 ? "does" : "do"} not answer`
+}
 
 /** Returns the current leader if it differs from the one in the explanation, and the engine responds. */
 const leaderSince = Effect.fnUntraced(function* (explanation: GroupExplanation) {
@@ -132,21 +139,21 @@ const silentName = "silent voters"
 const currentPlans = Effect.fnUntraced(function* (
   locality: Pick<LeaderLocality["Service"], "plan">,
   { assumptions, nodes }: { readonly assumptions: ReadonlyArray<string>; readonly nodes: ReadonlyArray<PlanNode> },
-  groups: ReadonlyArray<GroupView>
+  groups: ReadonlyArray<ReplicaGroup>
 ) {
   const plans = byGroup(yield* locality.plan(assumptions, nodes))
-  for (const { group, leader } of groups) {
+  for (const { leader, name: group } of groups) {
     const planned = plans.get(group)?.before.leader
     if (leader !== undefined && planned !== undefined && leader !== planned) plans.delete(group)
   }
-  const degraded = groups.filter((view) => plans.has(view.group) && silentVoters(view).length > 0)
+  const degraded = groups.filter((view) => plans.has(view.name) && absentVoters(view).length > 0)
   // Groups on the same nodes share one run of the planner.
-  for (const same of Map.groupBy(degraded, (view) => JSON.stringify(silentVoters(view))).values()) {
-    const known = [...nodes, { name: silentName, replicas: same.slice(0, 1).flatMap(silentVoters) }]
+  for (const same of Map.groupBy(degraded, (view) => JSON.stringify(absentVoters(view))).values()) {
+    const known = [...nodes, { name: silentName, replicas: same.slice(0, 1).flatMap(absentVoters) }]
     const down = `${silentName} down`
     const now = byGroup(yield* locality.plan([down], known))
     const then = byGroup(yield* locality.plan([down, ...assumptions], known))
-    for (const { group } of same) {
+    for (const { name: group } of same) {
       const before = now.get(group)?.after
       const plan = then.get(group)
       if (before !== undefined && plan !== undefined) plans.set(group, { ...plan, before })

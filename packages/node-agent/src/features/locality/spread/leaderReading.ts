@@ -1,13 +1,11 @@
 /** What the planner of leaders needs to know, taken from what all agents see of the engine. */
 import type { LeaderReading } from "@coterie/rebalancer"
 
+import { votersOf } from "../../../engines/core/survival.ts"
 import type { ClusterView } from "../../groups/core/clusterView.ts"
 
 /** The log position of each group's leader at the last reading. */
 export type LogEnds = ReadonlyMap<string, { readonly applied: number; readonly atMillis: number }>
-
-/** Costs beyond this are those that nothing bounds. */
-const boundless = 1e9
 
 /** What operators decided: agents that are drained, and where they keep groups. */
 interface Decided {
@@ -25,25 +23,25 @@ export const leaderReading = (
 ): { readonly reading: LeaderReading; readonly ends: LogEnds } => {
   const ends = logEnds(observations)
   const conditions = new Map<string, LeaderReading["nodes"][number]["condition"]>()
-  for (const { agents, answers, id } of groups.flatMap(({ replicas }) => replicas)) {
+  for (const { agents, member: id, state } of groups.flatMap(({ copies }) => copies)) {
     const isDrained = [id, ...agents].some((name) => drained.has(name))
-    const isWatched = answers === true && agents.length > 0
+    const isWatched = state === "current" && agents.length > 0
     conditions.set(id, isDrained ? "draining" : isWatched ? "active" : "suspect")
   }
   return {
     ends,
     reading: {
       nodes: [...conditions].map(([id, condition]) => ({ id, condition })),
-      groups: groups.map(({ group, leader, replicas }) => {
-        const voters = replicas.filter(({ role }) => role !== "nonVoter")
+      groups: groups.map(({ copies, leader, name: group }) => {
+        const voters = votersOf({ copies })
         const place = kept.get(group)
-        const costs = voters.flatMap(({ costMillis, id }) =>
-          costMillis === undefined || costMillis >= boundless ? [] : [[id, costMillis] as const]
+        const costs = voters.flatMap(({ costMillis, member }) =>
+          costMillis === undefined ? [] : [[member, costMillis] as const]
         )
         return {
           id: group,
           leader,
-          voters: voters.map(({ id }) => id),
+          voters: voters.map(({ member }) => member),
           writes: writesPerSecond(before.get(group), ends.get(group)),
           ...(resting !== undefined && { isResting: resting.has(group) }),
           // A group that operators keep somewhere has no other place.

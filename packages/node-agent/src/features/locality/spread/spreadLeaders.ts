@@ -152,7 +152,7 @@ const makePlans = (
       const situation = yield* store.situation
       const kept = pinnedLeaders(
         decided?.pins ?? [],
-        situation.groups.map(({ group }) => group)
+        situation.groups.map(({ name }) => name)
       )
       const atMillis = yield* monotonicMillis
       const isDue = atMillis - next.atMillis >= Duration.toMillis(interval) / 2

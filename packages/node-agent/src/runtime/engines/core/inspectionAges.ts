@@ -20,7 +20,8 @@ export const withObserved = (before: Observed, seen: ReadonlyArray<GroupsSeen>, 
       reading.groups.map((group) => {
         const id = driverIdOf(group)
         const known = before.get(id)
-        const text = JSON.stringify([group, alarms?.get(id)])
+        const replicas = group.copies.map(({ canLead, member, state }) => [member, canLead, state])
+        const text = JSON.stringify([group.leader, replicas, alarms?.get(id)])
         return [id, known?.text === text ? known : { text, sinceMillis: nowMillis }] as const
       })
     )

@@ -205,7 +205,7 @@ describe("the verdict on a store", () => {
   it("rests on a view that has each replica's position", () => {
     const { groups } = situation([observation("n1", "n1", { applied: 9 }), observation("n2", "n2", { applied: 7 })])
     assert.deepStrictEqual(
-      groups[0]?.replicas.map(({ position }) => position),
+      groups[0]?.copies.map(({ position }) => position),
       [9, 7, undefined]
     )
   })

@@ -1,6 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
 
-import type { GroupView } from "../../../../src/engines/groups/core/groupView.ts"
 import {
   causeOf,
   leaderChanges,
@@ -10,16 +9,10 @@ import {
 } from "../../../../src/features/groups/core/leaderChanges.ts"
 import type { HandOver } from "../../../../src/features/groups/history/LeaderChange.ts"
 
-const led = (leaders: Readonly<Record<string, string | undefined>>): ReadonlyArray<GroupView> =>
-  Object.entries(leaders).map(([group, leader]) => ({
-    group,
-    leader,
-    term: undefined,
-    replicas: [],
-    strangers: []
-  }))
+const led = (leaders: Readonly<Record<string, string | undefined>>) =>
+  Object.entries(leaders).map(([name, leader]) => ({ name, leader }))
 
-const news = (before: Leaders, groups: ReadonlyArray<GroupView>, handOvers: ReadonlyArray<HandOver> = []) =>
+const news = (before: Leaders, groups, handOvers: ReadonlyArray<HandOver> = []) =>
   leaderNews(leaderChanges(before, groups, handOvers))
 
 describe("the cause of a change", () => {
@@ -83,7 +76,7 @@ describe("news of the store's leaders", () => {
 
 describe("news after two changes between two observations", () => {
   const before = leadersOf(led({ a: "r3" }))
-  const now = [{ group: "a", leader: "r1", term: 4, replicas: [], strangers: [] }]
+  const now = [{ name: "a", leader: "r1", term: 4 }]
   const byHand = { group: "a", from: "r3", to: "r2", term: 3, cause: { kind: "operator", who: "ann" } }
   const byDrain = { group: "a", from: "r2", to: "r1", term: 4, cause: { kind: "drain" } }
   const first = "r2 leads group a, which r3 led before: ann requested it"

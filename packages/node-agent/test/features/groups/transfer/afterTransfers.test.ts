@@ -38,7 +38,7 @@ describe("right after handovers", () => {
       yield* locality.setStance("draining")
       yield* locality.evaluateNow
       const { leader, term } = yield* world.leadership("db")
-      const now = [{ group: "db", leader, term, replicas: [], strangers: [] }]
+      const now = [{ name: "db", leader, term }]
       const changes = leaderChanges(new Map([["db", "far"]]), now, yield* store.handOvers)
       assert.deepStrictEqual(
         changes.map(({ from, to }) => `${from}>${to}`),
