@@ -215,6 +215,20 @@ describe("a feature", () => {
     assert.deepStrictEqual(phases, ["started"])
   })
 
+  test("starts only once the code of all features is loaded, so that the API opens soon after it", function* () {
+    const steps = [] as Array<string>
+    const noting = (name) =>
+      defineFeature({
+        name,
+        layer: async () => {
+          steps.push(`load ${name}`)
+          return Layer.effectDiscard(Effect.sync(() => steps.push(`start ${name}`)))
+        }
+      })
+    yield* start([noting("first"), noting("second")])
+    assert.deepStrictEqual(steps, ["load first", "load second", "start first", "start second"])
+  })
+
   test("is warned if it replaces the Membership of later features", function* (log) {
     yield* start([mine(StaticMembership.layer({ self: "other" }))])
     assert.include(log.join(), "use the agent's Membership")

@@ -96,11 +96,16 @@ const startFeatures = Effect.fnUntraced(function* (
   const elected = yield* electedServices
   const membership = yield* Membership
   let provided = Context.makeUnsafe<unknown>(new Map())
-  for (const feature of features) {
-    if (feature.layer === undefined) continue
-    const services = yield* Effect.promise(async () => feature.layer?.(config, parts)).pipe(
-      // Fresh, because two agents in one program must not share a feature's state.
-      Effect.flatMap((layer) => Layer.build(Layer.fresh(layer ?? Layer.empty))),
+  // All code is loaded first. Otherwise the first features would report to other agents long before the API opens.
+  const loaded = yield* Effect.forEach(features, (feature) =>
+    Effect.promise(async () => ({ feature, layer: await feature.layer?.(config, parts) })).pipe(
+      Effect.catchDefect((defect) => explainDefect(feature.name, defect))
+    )
+  )
+  for (const { feature, layer } of loaded) {
+    if (layer === undefined) continue
+    // Fresh, because two agents in one program must not share a feature's state.
+    const services = yield* Layer.build(Layer.fresh(layer)).pipe(
       Effect.provideContext(provided),
       Effect.provideContext(elected),
       // Without the compiler, a layer can fail with any error.
