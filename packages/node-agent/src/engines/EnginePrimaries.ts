@@ -3,22 +3,13 @@
  * `primaries` decides when.
  */
 import type { EngineMember } from "@coterie/election"
-import { Data, type Duration, type Effect, type Scope } from "effect"
+import type { Duration, Effect, Scope } from "effect"
 
 import type { EngineUnavailable, NotThere } from "../api/problems.ts"
 import type { ClusterServices, PeerNetwork } from "../peers/PeerNetwork.ts"
 import type { EngineHealth } from "./EngineHealth.ts"
 import type { EngineSession } from "./EngineSession.ts"
-
-/** The replica has not taken over, or the outcome is unknown. */
-export class NotPromoted extends Data.TaggedError("NotPromoted")<{
-  /**
-   * Nothing has changed after `blocked` (other work is in the way, and no server was asked), `notNow` (the engine
-   * refuses for now) and `denied` (waiting won't help). After `timedOut` and `unknown`, writes may have been paused.
-   */
-  readonly kind: "blocked" | "notNow" | "denied" | "timedOut" | "unknown"
-  readonly detail: string
-}> {}
+import type { HandOverFailed } from "./HandOver.ts"
 
 /** A primary and its replicas, as one reading shows them. */
 export interface PrimaryGroup {
@@ -33,12 +24,12 @@ export interface PrimaryGroup {
    * Fails if the failover would be refused, and changes nothing. Returns a sentence for each thing that it could not
    * check.
    */
-  check(to: string): Effect.Effect<ReadonlyArray<string>, NotPromoted>
+  check(to: string): Effect.Effect<ReadonlyArray<string>, HandOverFailed>
   /** Promotes the replica and reads the engine again. Returns the new primary, with a `note` for the operator. */
   failOver(
     to: string,
     options: { readonly acceptsUnchecked: boolean }
-  ): Effect.Effect<{ leader: string; term: number | undefined; note: string | undefined }, NotPromoted>
+  ): Effect.Effect<{ leader: string; term: number | undefined; note: string | undefined }, HandOverFailed>
 }
 
 /** A failover that would place the primaries better. */

@@ -2,6 +2,8 @@
 import type { EngineReading, ReplicaGroup } from "@coterie/election"
 import { Data, type Effect } from "effect"
 
+import type { Objection } from "./core/mayLead.ts"
+
 /** A change of leader. */
 export interface Move {
   /** The fresh reading on which it was decided. */
@@ -18,13 +20,19 @@ export interface Move {
   readonly warn?: ((sentence: string) => Effect.Effect<void>) | undefined
 }
 
-/** Leadership has not moved, or its outcome is not known. */
+/** Leadership has not moved, or its outcome is not known. The executor, the sessions and the primaries all fail with it. */
 export class HandOverFailed extends Data.TaggedError("HandOverFailed")<{
   /**
    * `refused`: waiting won't help, as with a missing right. `notNow`: it may work later. `unknown`: leadership may have
    * moved, or writes were paused in vain.
    */
   readonly kind: "refused" | "notNow" | "unknown"
+  /**
+   * Narrows `notNow`: the reading has an `unchecked` fact or an `unfit` successor, or the handover is `blocked` by
+   * other work, such as a restart. No server was asked then. `timedOut` narrows `unknown`: the leader has kept its
+   * role.
+   */
+  readonly reason?: Objection["reason"] | "blocked" | "timedOut" | undefined
   /** One sentence, with the remedy if that is known. */
   readonly detail: string
 }> {}

@@ -8,10 +8,9 @@ import { noServer, serverLabel } from "../../core/labels.ts"
 import { namesOf } from "../core/agentsBeside.ts"
 import type { OpenOptions } from "../EngineKind.ts"
 import type { EngineNodes, EngineProblem, EngineSession } from "../EngineSession.ts"
-import { HandOverFailed } from "../HandOver.ts"
 import { problemOf, valkeyConnection } from "../valkey/connection.ts"
 import type { SentinelConfig } from "./config.ts"
-import { type HandOverError, makeSentinelDriver, SentinelInspection, sentinelReading } from "./driver/sentinel.ts"
+import { makeSentinelDriver, SentinelInspection, sentinelReading } from "./driver/sentinel.ts"
 
 /** A server takes up to 2 s to show its Sentinels. */
 const inspectTimeout = Duration.seconds(5)
@@ -38,8 +37,6 @@ export const isOutsideCluster = (
     Effect.scoped
   )
 
-const failureOf = ({ detail, kind }: HandOverError) => new HandOverFailed({ kind, detail })
-
 /** Fails with `AgentFailed` when a file cannot be read. */
 export const open = Effect.fnUntraced(function* (engine: SentinelConfig, key: string, { lookTimeout }: OpenOptions) {
   const { address, driver } = yield* connect(engine, key, lookTimeout)
@@ -65,17 +62,14 @@ export const open = Effect.fnUntraced(function* (engine: SentinelConfig, key: st
       choosesSuccessor: true,
       // The reading names the unread facts already.
       check: ({ acceptsUnchecked, group: { leader = "", name }, ignored }) =>
-        Effect.mapBoth(driver.checkHandOver(name, leader, { acceptsUnchecked, ignored }), {
-          onSuccess: () => [],
-          onFailure: failureOf
-        }),
+        Effect.as(driver.checkHandOver(name, leader, { acceptsUnchecked, ignored }), []),
       run: Effect.fnUntraced(function* ({
         acceptsUnchecked,
         group: { leader = "", name },
         ignored,
         warn = Effect.logWarning
       }) {
-        const done = yield* Effect.mapError(driver.handOver(name, leader, { acceptsUnchecked, ignored }), failureOf)
+        const done = yield* driver.handOver(name, leader, { acceptsUnchecked, ignored })
         for (const warning of done.warnings) yield* warn(warning)
         return done.leader
       })

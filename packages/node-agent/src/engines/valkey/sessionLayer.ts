@@ -19,6 +19,7 @@ import {
   ValkeyFailover,
   ValkeySurvey
 } from "./driver/valkey.ts"
+import { checkPermissions, promote } from "./failover.ts"
 import { clusterTable } from "./health/core/clusterTable.ts"
 import { rearrange } from "./health/core/rearrange.ts"
 import type { MeasureSlots } from "./MeasureSlots.ts"
@@ -103,8 +104,6 @@ const nodesOf = Effect.fnUntraced(function* (cluster: ValkeyCluster["Service"], 
   }
 })
 
-const kinds = { blocked: "notNow", denied: "refused", timedOut: "unknown", unknown: "unknown" } as const
-
 /** A member's first alias is its node id. */
 const serverOf = ({ members }: EngineReading, name = "") => {
   const member = members.find((one) => one.name === name)
@@ -118,15 +117,10 @@ const handOverBy = (connect: Effect.Effect<ValkeyFailover["Service"], EngineProb
     // The primary needs the right too, to take the shard back.
     check: Effect.fnUntraced(function* ({ group, reading }) {
       const addresses = group.copies.map(({ member }) => serverOf(reading, member).address)
-      const { blockers, unchecked } = yield* (yield* failover).checkRights(addresses)
-      const detail = blockers.map(({ problem, remedy }) => `${problem}; ${remedy}`).join("; ")
-      return blockers.length === 0 ? unchecked : yield* new HandOverFailed({ kind: "refused", detail })
+      return yield* checkPermissions(yield* failover, addresses)
     }),
     run: Effect.fnUntraced(function* ({ group, reading, to }) {
-      yield* Effect.mapError(
-        (yield* failover).promote(serverOf(reading, to), serverOf(reading, group.leader)),
-        ({ detail, kind }) => new HandOverFailed({ kind: kinds[kind], detail })
-      )
+      yield* promote(yield* failover, serverOf(reading, to), serverOf(reading, group.leader))
       return to
     })
   }

@@ -16,20 +16,15 @@
  * the next reading shows what it did. It needs no turn: a restart waits for the whole of a move or a decommission.
  */
 import type { ChangeOutcome, MemberChange, MembersView } from "@coterie/election"
-import { Cause, Data, Effect, Exit } from "effect"
+import { Cause, Effect, Exit } from "effect"
 
 import { groupPhrase } from "../../core/groupPhrase.ts"
-import { type GroupInReading, type Objection, type Succession, whyNoHandover } from "../../engines/core/mayLead.ts"
+import { type GroupInReading, type Succession, whyNoHandover } from "../../engines/core/mayLead.ts"
+import { HandOverFailed } from "../../engines/HandOver.ts"
 import { Turns } from "../drain/Turns.ts"
 import { Groups } from "./Groups.ts"
 import type { LeaderCause } from "./history/LeaderChange.ts"
 import type { Ending } from "./transfer/recentTransfers.ts"
-
-/** The executor has refused a handover, and has sent nothing. */
-export class HandoverRefused extends Data.TaggedError("HandoverRefused")<{
-  readonly reason: Objection["reason"] | "inTurn"
-  readonly detail: string
-}> {}
 
 /** A handover that a command or a loop wants. */
 export interface Proposal<E = never> extends Omit<Succession, "to"> {
@@ -73,13 +68,13 @@ export type Executor = Effect.Success<typeof executor>
 export const checkReading = Effect.fnUntraced(function* <E>({ read, to, ...rest }: Proposal<E>) {
   const found = to === undefined ? undefined : yield* read
   const objection = found && to !== undefined ? whyNoHandover({ ...rest, ...found, to }) : undefined
-  if (objection !== undefined) return yield* new HandoverRefused(objection)
+  if (objection !== undefined) return yield* new HandOverFailed({ kind: "notNow", ...objection })
 })
 
 const successorsOf = ({ successors, to }: Pick<Proposal, "successors" | "to">) =>
   successors ?? (to === undefined ? undefined : [to])
 
-const inTurn = (detail: string) => new HandoverRefused({ reason: "inTurn", detail })
+const inTurn = (detail: string) => new HandOverFailed({ kind: "notNow", reason: "blocked", detail })
 
 /** It keeps no state of its own. */
 export const executor = Effect.gen(function* () {
@@ -99,7 +94,7 @@ export const executor = Effect.gen(function* () {
     return yield* Effect.onExit(send, (exit) => end(endingOf(exit)))
   })
 
-  const handOver = <A, E>(handover: Handover<A, E>): Effect.Effect<A, E | HandoverRefused> => {
+  const handOver = <A, E>(handover: Handover<A, E>): Effect.Effect<A, E | HandOverFailed> => {
     const nodes = successorsOf(handover)
     if (nodes?.length === 0) return checkAndSend(handover)
     const what =
@@ -125,8 +120,8 @@ export const executor = Effect.gen(function* () {
       const to = view.reading.members.find(({ id }) => id === change.member)?.name ?? change.member
       return Effect.catchIf(
         handOver({ ...order, to, isCaughtUp: true, send, endingOf: endingOfChange }),
-        (error) => error instanceof HandoverRefused,
-        ({ detail, reason }) => Effect.succeed({ _tag: reason === "inTurn" ? "NotYet" : "Refused", detail } as const)
+        (error) => error instanceof HandOverFailed,
+        ({ detail, reason }) => Effect.succeed({ _tag: reason === "blocked" ? "NotYet" : "Refused", detail } as const)
       )
     }
   }
@@ -135,10 +130,11 @@ export const executor = Effect.gen(function* () {
 const endingOfChange = (exit: Exit.Exit<ChangeOutcome, unknown>): Ending =>
   Exit.isSuccess(exit) && (exit.value._tag === "NotYet" || exit.value._tag === "Refused") ? undefined : {}
 
-/** The ending of a failover. The servers may go on after an `unknown` failure, and after an interruption. */
+/** The ending of a failover. The servers may go on after an interruption, and while the outcome is unknown. */
 export const endingOfFailover =
   <A>(termOf: (done: A) => number | undefined) =>
-  (exit: Exit.Exit<A, { readonly kind: string }>): Ending => {
+  (exit: Exit.Exit<A, HandOverFailed>): Ending => {
     if (Exit.isSuccess(exit)) return { term: termOf(exit.value) }
-    return exit.cause.reasons.some((one) => Cause.isFailReason(one) && one.error.kind !== "unknown") ? undefined : {}
+    const failure = exit.cause.reasons.find(Cause.isFailReason)?.error
+    return failure === undefined || (failure.kind === "unknown" && failure.reason !== "timedOut") ? {} : undefined
   }

@@ -5,7 +5,8 @@ import { Effect, Result, Schedule } from "effect"
 
 import { EngineUnavailable, MutationRefused, TargetUnfit, TransferConflict } from "../../api/problems.ts"
 import { namesOf } from "../../engines/core/agentsBeside.ts"
-import type { EnginePrimaries, NotPromoted, PrimaryGroup } from "../../engines/EnginePrimaries.ts"
+import type { EnginePrimaries, PrimaryGroup } from "../../engines/EnginePrimaries.ts"
+import type { HandOverFailed } from "../../engines/HandOver.ts"
 import type { FailoverRefusal, Primaries } from "../groups/Primaries.ts"
 import type { Failovers } from "./makeFailovers.ts"
 
@@ -38,8 +39,8 @@ export const promote =
             ...ran.success,
             outcome: ran.success.leader === to ? "moved" : "movedElsewhere"
           } as const
-        const { detail: note, kind } = ran.failure
-        if (kind === "timedOut") return { ...head, outcome: "unchanged", leader: group.primary?.name, note } as const
+        const { detail: note, kind, reason } = ran.failure
+        if (reason === "timedOut") return { ...head, outcome: "unchanged", leader: group.primary?.name, note } as const
         return kind === "unknown" ? ({ ...head, outcome: "unknown", note } as const) : yield* refusalOf(ran.failure)
       })
     )
@@ -84,12 +85,13 @@ const inTurn = <A>({ engine, failovers }: Parts, attempt: Effect.Effect<A, Failo
         while: (refusal) => "reason" in refusal && ["blocked", "noTarget", "notReady"].includes(refusal.reason)
       })
 
-const refusalOf = ({ detail, kind }: NotPromoted): FailoverRefusal => {
-  if (kind === "denied") return new MutationRefused({ detail })
+const refusalOf = ({ detail, kind, reason }: HandOverFailed): FailoverRefusal => {
+  if (kind === "refused") return new MutationRefused({ detail })
+  if (reason === "timedOut") return new TransferConflict({ detail, reason })
   if (kind === "unknown") return new EngineUnavailable({ detail })
   return new TransferConflict({
-    detail: kind === "blocked" ? `no failover can start now: ${detail}` : detail,
-    reason: kind === "timedOut" ? kind : "blocked"
+    detail: reason === "blocked" ? `no failover can start now: ${detail}` : detail,
+    reason: "blocked"
   })
 }
 

@@ -3,7 +3,8 @@ import { monotonicMillis } from "@coterie/membership"
 import { Effect, Metric, Semaphore } from "effect"
 
 import { EngineHealth } from "../../engines/EngineHealth.ts"
-import { type EnginePrimaries, NotPromoted, type PrimaryGroup } from "../../engines/EnginePrimaries.ts"
+import type { EnginePrimaries, PrimaryGroup } from "../../engines/EnginePrimaries.ts"
+import { HandOverFailed } from "../../engines/HandOver.ts"
 import { endingOfFailover, executor } from "../groups/executor.ts"
 import type { LeaderCause } from "../groups/history/LeaderChange.ts"
 
@@ -50,11 +51,8 @@ export const makeFailovers = Effect.fnUntraced(function* ({ choosesSuccessor = f
       send: Effect.suspend(() => group.failOver(to, { acceptsUnchecked })),
       endingOf: endingOfFailover(({ term }) => term)
     }).pipe(
-      Effect.catchTag("HandoverRefused", ({ detail, reason }) =>
-        Effect.fail(new NotPromoted({ kind: reason === "inTurn" ? "blocked" : "notNow", detail }))
-      ),
-      Effect.tapError(({ kind }) =>
-        kind === "blocked" ? Effect.void : count(kind === "notNow" ? "denied" : kind, asked)
+      Effect.tapError(({ kind, reason }) =>
+        reason === "blocked" ? Effect.void : count(kind === "unknown" ? (reason ?? kind) : "denied", asked)
       )
     )
     yield* count("moved", asked)
@@ -79,5 +77,5 @@ const readGroup = Effect.fnUntraced(function* (health: EngineHealth["Service"], 
     const group = reading.groups.find(({ leader, rule }) => rule === "promotion" && leader === primary?.name)
     if (group !== undefined) return { reading, group }
   }
-  return yield* new NotPromoted({ kind: "notNow", detail: `${primary?.name} could not be read as a primary` })
+  return yield* new HandOverFailed({ kind: "notNow", detail: `${primary?.name} could not be read as a primary` })
 })

@@ -20,10 +20,7 @@ const schema = "hand-over/v1"
 export const handOverHere = (request: typeof HandOverRequest.Type) =>
   Effect.match(attempt(request), {
     onSuccess: (outcome): typeof HandOverReport.Type => ({ schema, ...outcome }),
-    onFailure: (error): typeof HandOverReport.Type => ({
-      schema,
-      failure: { kind: error._tag === "HandoverRefused" ? "notNow" : error.kind, detail: error.detail }
-    })
+    onFailure: ({ detail, kind }): typeof HandOverReport.Type => ({ schema, failure: { kind, detail } })
   })
 
 const attempt = Effect.fnUntraced(function* ({

@@ -2,17 +2,17 @@
 import { listed } from "@coterie/election/rules"
 import { Effect } from "effect"
 
+import { HandOverFailed } from "../../HandOver.ts"
 import { checkRights, need, type Precheck } from "../../valkey/driver/checkRights.ts"
 import { explainCommandFailure } from "../../valkey/driver/core/refusals.ts"
 import type { Connections } from "./connections.ts"
 import { type Permissions, toCoordinate, toPause, toRelease } from "./core/permissions.ts"
 import { downAfterMillisMin, type Plan } from "./core/planHandOver.ts"
-import { HandOverError } from "./HandOverError.ts"
 
 /** Either the Sentinel coordinates the failover, or Coterie pauses the primary and later demotes it with this command. */
 export type Method = { readonly isCoordinated: true } | { readonly isCoordinated: false; readonly demotion: string }
 
-const refuse = (detail: string) => new HandOverError({ kind: "refused", detail })
+const refuse = (detail: string) => new HandOverFailed({ kind: "refused", detail })
 
 const isGranted = ({ blockers, unchecked }: Precheck): boolean => blockers.length + unchecked.length === 0
 
@@ -35,7 +35,7 @@ export const chooseMethod = Effect.fnUntraced(function* (
   connections: Connections,
   plan: Plan,
   acceptsUnchecked: boolean
-): Effect.fn.Return<Method, HandOverError> {
+): Effect.fn.Return<Method, HandOverFailed> {
   const { canCoordinate, sentinelUser } = plan
   yield* requireFailoverRight(connections, plan)
   const isCoordinated =
@@ -90,7 +90,7 @@ const requireFailoverRight = ({ toSentinel }: Connections, { sentinel }: Plan) =
   Effect.catchTag(toSentinel(sentinel, "SENTINEL FAILOVER", ""), "ValkeyCommandFailed", (failure) =>
     failure.detail.startsWith("ERR No such")
       ? Effect.void
-      : new HandOverError({
+      : new HandOverFailed({
           kind: failure.isRefusal ? "refused" : "notNow",
           detail: explainCommandFailure(failure)
         })

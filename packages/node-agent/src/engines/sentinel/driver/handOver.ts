@@ -7,6 +7,7 @@ import { fewOf } from "@coterie/election/rules"
 import { monotonicMillis } from "@coterie/membership"
 import { Effect, Result, Schedule } from "effect"
 
+import { HandOverFailed } from "../../HandOver.ts"
 import { explainCommandFailure } from "../../valkey/driver/core/refusals.ts"
 import { parseAddress } from "../../valkey/driver/core/replies.ts"
 import type { Method } from "./chooseMethod.ts"
@@ -14,7 +15,6 @@ import type { Connections } from "./connections.ts"
 import { faultsIn, primariesIn } from "./core/aftermath.ts"
 import { isAt } from "./core/facts.ts"
 import type { Candidate, Plan } from "./core/planHandOver.ts"
-import { HandOverError } from "./HandOverError.ts"
 import {
   awaitCatchUp,
   awaitPromotion,
@@ -47,9 +47,9 @@ export interface HandedOver {
   readonly warnings: ReadonlyArray<string>
 }
 
-const notNow = (detail: string) => new HandOverError({ kind: "notNow", detail })
+const notNow = (detail: string) => new HandOverFailed({ kind: "notNow", detail })
 const unknown = (...sentences: ReadonlyArray<string>) =>
-  new HandOverError({ kind: "unknown", detail: sentences.join("; ") })
+  new HandOverFailed({ kind: "unknown", detail: sentences.join("; ") })
 
 const namesOf = (servers: ReadonlyArray<Candidate>): string => fewOf(servers.map(({ name }) => name))
 

@@ -6,6 +6,7 @@
 import { checkOptions } from "@coterie/membership/internal/options"
 import { Duration, Effect, type Scope } from "effect"
 
+import { HandOverFailed } from "../../HandOver.ts"
 import { lookTwice } from "../../valkey/driver/inspectCluster.ts"
 import { causeOf } from "../../valkey/driver/readGreeting.ts"
 import { showsAgents } from "../../valkey/driver/showsAgents.ts"
@@ -17,13 +18,11 @@ import { readFacts } from "./core/facts.ts"
 import { planHandOver, unrestIn } from "./core/planHandOver.ts"
 import { isInDoubt } from "./core/reading.ts"
 import { type HandedOver, handOver } from "./handOver.ts"
-import { HandOverError } from "./HandOverError.ts"
 import { makeSurvey } from "./makeSurvey.ts"
 import type { SentinelInspection } from "./Survey.ts"
 
 export { sentinelReading } from "./core/reading.ts"
 export { sentinelRules } from "./core/rules.ts"
-export { HandOverError } from "./HandOverError.ts"
 export { SentinelInspection } from "./Survey.ts"
 
 /** How to reach the servers. `nodes` may be servers or Sentinels. */
@@ -60,12 +59,12 @@ export interface SentinelDriver {
     group: string,
     from: string,
     options?: HandOverOptions
-  ): Effect.Effect<ReadonlyArray<string>, HandOverError>
+  ): Effect.Effect<ReadonlyArray<string>, HandOverFailed>
   /**
    * Has the Sentinels replace the primary `from`, and reads back that one primary is left, without a pause. Once it has
    * begun, it cannot be interrupted, and ends within about 30 s.
    */
-  handOver(group: string, from: string, options?: HandOverOptions): Effect.Effect<HandedOver, HandOverError>
+  handOver(group: string, from: string, options?: HandOverOptions): Effect.Effect<HandedOver, HandOverFailed>
 }
 
 /** Enough to hear a Sentinel's greeting, and then wait for a member that hangs. */
@@ -90,10 +89,10 @@ export const makeSentinelDriver = Effect.fnUntraced(function* ({
   ) {
     const inspection = yield* Effect.mapError(
       inspect(lookTimeout, true),
-      ({ message }) => new HandOverError({ kind: "notNow", detail: message })
+      ({ message }) => new HandOverFailed({ kind: "notNow", detail: message })
     )
     const plan = planHandOver(inspection, group, from, ignored)
-    if ("kind" in plan) return yield* new HandOverError(plan)
+    if ("kind" in plan) return yield* new HandOverFailed(plan)
     return { plan, method: yield* chooseMethod(connections, plan, acceptsUnchecked) }
   })
   return {

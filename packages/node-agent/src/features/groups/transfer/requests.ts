@@ -5,9 +5,9 @@ import { Effect } from "effect"
 import { Caller } from "../../../api/Caller.ts"
 import { TargetUnfit, TransferConflict } from "../../../api/problems.ts"
 import { EngineHealth } from "../../../engines/EngineHealth.ts"
+import type { HandOverFailed } from "../../../engines/HandOver.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import type { Neighbour } from "../core/target.ts"
-import type { HandoverRefused } from "../executor.ts"
 
 /** The body of a request for a transfer. `to` is a replica, or the node whose agent is beside it. */
 export interface TransferRequest {
@@ -36,7 +36,7 @@ export const readingFor = Effect.fnUntraced(function* ({ group, isChecked }: Tra
 })
 
 /** The executor's refusal as a response. */
-export const asProblem = ({ detail, reason }: HandoverRefused) =>
+export const asProblem = ({ detail, reason }: HandOverFailed) =>
   reason === "unchecked" ? new TransferConflict({ detail, reason }) : new TargetUnfit({ detail, reason: "notReady" })
 
 /**

@@ -58,7 +58,7 @@ export const transferGroup = Effect.fnUntraced(function* (request: TransferReque
     Effect.retry({ schedule: untilLeaderIsKnown, while: ({ _tag }) => _tag === "NoLeaderYet" }),
     Effect.catchTags({
       NoLeaderYet: ({ problem }) => Effect.fail(problem),
-      HandoverRefused: (refused) => Effect.fail(asProblem(refused))
+      HandOverFailed: (refused) => Effect.fail(asProblem(refused))
     }),
     Effect.repeat({ schedule: untilLeaderIsKnown, while: shouldRetry })
   )
@@ -122,7 +122,7 @@ const askEngine = Effect.fnUntraced(function* (
     return jsonAnswer({ ...outcome.success, ...(unpinned !== undefined && { unpinned }) }, 202)
   }
   const { failure } = outcome
-  if (failure._tag === "HandoverRefused") return yield* failure
+  if (failure._tag === "HandOverFailed") return yield* failure
   return failure.reason._tag === "NotLeader" && view !== undefined
     ? yield* forwardToLeader(move, view, failure.reason.leader)
     : yield* refusal(failure)

@@ -14,7 +14,8 @@ import {
 import { Membership, monotonicMillis } from "@coterie/membership"
 import { type Duration, Effect, Schedule } from "effect"
 
-import { checkReading, executor, type HandoverRefused } from "../../groups/executor.ts"
+import type { HandOverFailed } from "../../../engines/HandOver.ts"
+import { checkReading, executor } from "../../groups/executor.ts"
 import { Groups } from "../../groups/Groups.ts"
 import { endingOf } from "../../groups/transfer/recentTransfers.ts"
 import { makeDataReading } from "./dataReading.ts"
@@ -32,7 +33,7 @@ const passOverMillis = 120_000
  */
 const whileUnknown = { schedule: Schedule.spaced("500 millis"), times: 8 }
 
-const notEligible = (group: string, to: string | undefined, { detail }: HandoverRefused) =>
+const notEligible = (group: string, to: string | undefined, { detail }: HandOverFailed) =>
   new ConsensusError({
     group,
     operation: "transfer",
@@ -62,10 +63,10 @@ export const placedGroups = Effect.fnUntraced(function* (
   ) {
     const handover = { read: readings.last(group), send: Effect.suspend(send), endingOf: endingOf(term) }
     return yield* handOver({ ...(yield* propose(group, to)), ...handover }).pipe(
-      Effect.retry({ ...whileUnknown, while: ({ reason }) => reason === "inTurn" }),
-      Effect.catchTag("HandoverRefused", (refused) =>
+      Effect.retry({ ...whileUnknown, while: ({ reason }) => reason === "blocked" }),
+      Effect.catchTag("HandOverFailed", (refused) =>
         Effect.flatMap(monotonicMillis, (now) => {
-          if (to !== undefined && refused.reason === "inTurn") refusedAt.set(to, now)
+          if (to !== undefined && refused.reason === "blocked") refusedAt.set(to, now)
           return Effect.fail(notEligible(group, to, refused))
         })
       )

@@ -4,13 +4,10 @@ import { Membership } from "@coterie/membership"
 import { Effect } from "effect"
 
 import { failedLabel, hasFailure, withFailure } from "../../../engines/core/failedHandOvers.ts"
-import { NotPromoted, type PrimariesHost } from "../../../engines/EnginePrimaries.ts"
-import type { HandOverFailed, Move } from "../../../engines/HandOver.ts"
+import type { PrimariesHost } from "../../../engines/EnginePrimaries.ts"
+import type { Move } from "../../../engines/HandOver.ts"
 import { noteFailedHandOver } from "../../../engines/noteFailedHandOver.ts"
 import { type LeaderWatch, primariesIn } from "./watchLeaders.ts"
-
-const notPromoted = ({ detail, kind }: HandOverFailed) =>
-  new NotPromoted({ kind: kind === "refused" ? "denied" : kind, detail })
 
 export const makeHandOvers = Effect.fnUntraced(function* (session: PrimariesHost["session"], watch: LeaderWatch) {
   const membership = yield* Membership
@@ -22,7 +19,7 @@ export const makeHandOvers = Effect.fnUntraced(function* (session: PrimariesHost
     const warnings: Array<string> = []
     const warn = (sentence: string) => Effect.map(Effect.logWarning(sentence), () => void warnings.push(sentence))
     const handOver = session().handOver?.run({ ...move, warn }) ?? Effect.die("the session has no handOver")
-    const leader = yield* Effect.tapError(Effect.mapError(handOver, notPromoted), ({ detail, kind }) => {
+    const leader = yield* Effect.tapError(handOver, ({ detail, kind }) => {
       if (kind !== "unknown") return Effect.void
       failed = withFailure(failed, group)
       return noteFailedHandOver(membership, group, detail)
@@ -34,7 +31,7 @@ export const makeHandOvers = Effect.fnUntraced(function* (session: PrimariesHost
 
   return {
     run,
-    check: (move: Move) => Effect.mapError(session().handOver?.check?.(move) ?? Effect.succeed([]), notPromoted),
+    check: (move: Move) => session().handOver?.check?.(move) ?? Effect.succeed([]),
     /** Whether any agent has paused the group's current primary for a handover that failed. */
     hasFailed: (group: ReplicaGroup) =>
       Effect.map(membership.members, (members) =>

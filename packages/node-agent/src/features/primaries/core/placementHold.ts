@@ -1,6 +1,6 @@
 /** When the agents' leader may start a failover by itself: the mode, the pause, the cooldown and the backoff. */
 import { shortDuration } from "../../../core/shortDuration.ts"
-import type { NotPromoted } from "../../../engines/EnginePrimaries.ts"
+import type { HandOverFailed } from "../../../engines/HandOver.ts"
 
 /** The failed attempts since the last success. */
 export interface Failures {
@@ -14,11 +14,11 @@ export const noFailures: Failures = { backoffs: 0, last: undefined }
 /** An attempt that paused writes backs off. Where placement is only a preference, every attempt does. */
 export const afterFailure = (
   before: Failures,
-  { detail, kind }: Pick<NotPromoted, "detail" | "kind">,
+  { detail, kind, reason }: Pick<HandOverFailed, "detail" | "kind" | "reason">,
   isPreference: boolean
 ): Failures => {
-  if (kind === "blocked") return before
-  const backsOff = isPreference || kind === "timedOut" || kind === "unknown"
+  if (reason === "blocked") return before
+  const backsOff = isPreference || kind === "unknown"
   return { backoffs: before.backoffs + Number(backsOff), last: detail }
 }
 

@@ -2,8 +2,9 @@
 import { Membership, PeerCall } from "@coterie/membership"
 import { Effect, Schema } from "effect"
 
-import { NotPromoted } from "../../../engines/EnginePrimaries.ts"
+import { HandOverFailed } from "../../../engines/HandOver.ts"
 import type { ValkeyFailover } from "../../../engines/valkey/driver/valkey.ts"
+import { checkPermissions, promote } from "../../../engines/valkey/failover.ts"
 import { gather, livingAgents } from "../../../peers/gather.ts"
 import { PeerNetwork } from "../../../peers/PeerNetwork.ts"
 import type { Role } from "./core/shardRoles.ts"
@@ -13,6 +14,8 @@ import type { Role } from "./core/shardRoles.ts"
  * leader.
  */
 const movingCall = PeerCall.make({ name: "slots.moving", reply: Schema.Boolean })
+
+const blocked = (detail: string) => new HandOverFailed({ kind: "notNow", reason: "blocked", detail })
 
 /** Answers the other agents until the scope closes. */
 export const makeExclusiveFailover = Effect.fnUntraced(function* (engine: ValkeyFailover["Service"]) {
@@ -42,22 +45,19 @@ export const makeExclusiveFailover = Effect.fnUntraced(function* (engine: Valkey
      * checked.
      */
     check: Effect.fnUntraced(function* (replicas: ReadonlyArray<Role>) {
-      const { blockers, unchecked } = yield* engine.checkRights(replicas.map(({ address }) => address))
-      const [blocker] = blockers
-      if (blocker !== undefined)
-        return yield* new NotPromoted({ kind: "denied", detail: `${blocker.problem}; ${blocker.remedy}` })
+      const unchecked = yield* checkPermissions(
+        engine,
+        replicas.map(({ address }) => address)
+      )
       const detail = yield* obstacle
-      return detail === undefined ? unchecked : yield* new NotPromoted({ kind: "blocked", detail })
+      return detail === undefined ? unchecked : yield* blocked(detail)
     }),
     promote: Effect.fnUntraced(
       function* (replica: Role, primary: Role) {
         isFailingOver = true
         const detail = yield* othersMoves
-        if (detail !== undefined) return yield* new NotPromoted({ kind: "blocked", detail })
-        yield* Effect.mapError(
-          engine.promote(replica, primary),
-          (failure) => new NotPromoted({ kind: failure.kind, detail: failure.detail })
-        )
+        if (detail !== undefined) return yield* blocked(detail)
+        yield* promote(engine, replica, primary)
       },
       Effect.ensuring(Effect.sync(() => void (isFailingOver = false)))
     )

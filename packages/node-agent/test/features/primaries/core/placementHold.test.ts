@@ -22,9 +22,15 @@ it.each([
 ])("placement with %o waits for: %s", (change, hold) => assert.strictEqual(placementHold({ ...free, ...change }), hold))
 
 it("backs off after a failover that paused writes, and after any attempt where placement is only a preference", () => {
-  const kinds = ["blocked", "notNow", "denied", "timedOut", "unknown"] as const
+  const failures = {
+    blocked: { kind: "notNow", reason: "blocked" },
+    notNow: { kind: "notNow" },
+    denied: { kind: "refused" },
+    timedOut: { kind: "unknown", reason: "timedOut" },
+    unknown: { kind: "unknown" }
+  }
   const backingOff = (isPreference) =>
-    kinds.filter((kind) => afterFailure(noFailures, { kind, detail: "" }, isPreference).backoffs > 0)
+    Object.keys(failures).filter((name) => afterFailure(noFailures, failures[name], isPreference).backoffs > 0)
   assert.deepStrictEqual(backingOff(false), ["timedOut", "unknown"])
   assert.deepStrictEqual(backingOff(true), ["notNow", "denied", "timedOut", "unknown"])
 })
