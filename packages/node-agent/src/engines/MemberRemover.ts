@@ -2,7 +2,10 @@
  * How `coterie decommission` takes a node out of an engine. Agents of different releases exchange these shapes: add
  * only optional fields.
  */
+import type { ChangeOutcome } from "@coterie/election"
 import { type Effect, Schema } from "effect"
+
+import type { GroupInReading } from "./core/mayLead.ts"
 
 const Lines = Schema.Array(Schema.String)
 
@@ -90,12 +93,24 @@ export interface LeavingNode {
 }
 
 /**
+ * Has the agent's executor send a change. It fails, and sends nothing, if the agent no longer leads. A change that
+ * moves a leader names its `handover`, with a thorough reading, and is refused unless the successor may lead.
+ */
+export type Execute = (change: {
+  readonly send: Effect.Effect<ChangeOutcome>
+  readonly handover?: (GroupInReading & { readonly to: string }) | undefined
+}) => Effect.Effect<ChangeOutcome, Blocker>
+
+/**
  * Removes members from the engine. The agents' leader calls it. Only the intent is stored, so any agent can continue
  * after a crash.
  */
 export interface MemberRemover {
   /** The intent to store, in the engine's own ids; undefined if the engine has nothing on that node. */
   resolve(node: LeavingNode): Effect.Effect<Schema.Json | undefined, Blocker>
-  /** Takes a fresh reading and, in the mode `act`, at most one step. It is called again until `isDone`. */
-  step(intent: Schema.Json, consent: Consent, mode: Mode): Effect.Effect<PartReport>
+  /**
+   * Takes a fresh reading and, in the mode `act`, gives at most one change to `execute`. It is called again until
+   * `isDone`.
+   */
+  step(intent: Schema.Json, consent: Consent, mode: Mode, execute: Execute): Effect.Effect<PartReport, Blocker>
 }

@@ -1,15 +1,15 @@
-/** Takes servers out of a Valkey Cluster, one step at a time. */
-import type { EngineReading } from "@coterie/election"
-import { settled, whyMayNotLead } from "@coterie/election/rules"
-import { Effect, Result, Schema } from "effect"
+/** Takes servers out of a Valkey Cluster, one step at a time. It chooses each step, and the executor sends it. */
+import type { ChangeOutcome, EngineReading } from "@coterie/election"
+import { settled } from "@coterie/election/rules"
+import { Effect, Schema } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"
 import { noServer, serverLabel } from "../../core/labels.ts"
-import { handoverOf, unreadFacts } from "../core/unreadFacts.ts"
+import { whyNoHandover } from "../core/mayLead.ts"
 import type { EngineProblem } from "../EngineSession.ts"
 import {
-  blocked,
   type Consent,
+  type Execute,
   type LeavingNode,
   type MemberRemover,
   type Mode,
@@ -25,25 +25,33 @@ import {
   nextServerStep,
   type ValkeyMembers
 } from "./driver/members.ts"
+import type { ValkeyCommandFailed } from "./driver/ValkeyClient.ts"
 
-const unreadableRemedy = "coterie engine shows the servers"
+const unreadable = (problem: string) => ({ problem, remedy: "coterie engine shows the servers" })
 
-/** Takes the reading of `check`. */
-type Inspect = Effect.Effect<EngineReading, EngineProblem>
+/** What a removal takes from the session. */
+interface Readings {
+  /** Takes the reading of `check`. */
+  readonly inspect: Effect.Effect<EngineReading, EngineProblem>
+  /** Says which slots are moving. Redis 8.8 can crash when a failover meets one. */
+  readonly movingSlots: Effect.Effect<string | undefined>
+}
 
 /** Its connections close with the scope. */
-export const openRemoval = Effect.fnUntraced(function* (engine: ValkeyConfig, key: string, inspect: Inspect) {
+export const openRemoval = Effect.fnUntraced(function* (engine: ValkeyConfig, key: string, readings: Readings) {
   const valkey = yield* Effect.mapError(
     makeValkeyMembers(yield* valkeyConnection(engine, key)),
     ({ message }) => new AgentFailed({ key, detail: message })
   )
-  return {
-    resolve: (node) => resolve(valkey, node),
-    step: (intent, consent, mode) =>
-      Effect.flatMap(Effect.orDie(Schema.decodeUnknownEffect(ServersIntent)(intent)), (servers) =>
-        step({ valkey, inspect }, servers, consent, mode)
-      )
-  } satisfies MemberRemover
+  return removerOn(valkey, readings)
+})
+
+export const removerOn = (valkey: ValkeyMembers, readings: Readings): MemberRemover => ({
+  resolve: (node) => resolve(valkey, node),
+  step: (intent, consent, mode, execute) =>
+    Effect.flatMap(Effect.orDie(Schema.decodeUnknownEffect(ServersIntent)(intent)), (servers) =>
+      step({ ...readings, valkey, execute }, { ...servers, ...consent }, mode)
+    )
 })
 
 /** The id or the address of the node's server. */
@@ -72,10 +80,7 @@ const resolve = Effect.fnUntraced(function* (valkey: ValkeyMembers, node: Leavin
   const { wholeShard } = node
   const name = serverOf(node)
   if (name === undefined || name === noServer) return undefined
-  const all = yield* Effect.mapError(valkey.read(), ({ message }) => ({
-    problem: message,
-    remedy: unreadableRemedy
-  }))
+  const all = yield* Effect.mapError(valkey.read(), ({ message }) => unreadable(message))
   const server = all.find((one) => isNamed(one, name))
   if (server === undefined) return undefined
   const mistake = wholeShard ? wrongShard(node, server, all) : undefined
@@ -93,55 +98,68 @@ const resolve = Effect.fnUntraced(function* (valkey: ValkeyMembers, node: Leavin
   } satisfies ServersIntent
 })
 
-/** If a primary must fail over, says of each of its replicas whether it may lead. */
+/**
+ * If a primary must fail over, says of each of its replicas whether it may lead. `handoverTo` proposes the failover to
+ * the replica at an address.
+ */
 const withFitness = Effect.fnUntraced(function* (
   all: ReadonlyArray<ClusterServer>,
-  { acceptsUnchecked = false, isWholeShard, servers }: ServersIntent & Consent,
-  inspect: Inspect
+  { acceptsUnchecked, isWholeShard, servers }: ServersIntent & Consent,
+  inspect: Readings["inspect"]
 ) {
   const primary = all.find(({ answers, id, slots }) => answers && slots > 0 && servers.includes(id))
-  if (primary === undefined || isWholeShard) return all
-  const reading = yield* inspect
-  const nameOf = ({ id }: ClusterServer) => reading.members.find(({ aliases }) => aliases?.includes(id) === true)?.name
-  const group = reading.groups.find(({ leader, rule }) => rule === "promotion" && leader === nameOf(primary))
-  const unfitOf = (name: string | undefined): ClusterServer["unfit"] => {
-    if (group === undefined || name === undefined)
-      return { reason: "the servers disagree about the shard", isTemporary: true }
-    const unread = acceptsUnchecked ? [] : unreadFacts(reading, handoverOf(group, name))
-    const lasting = whyMayNotLead(reading, settled(group), name) ?? unread[0]
-    const reason = lasting ?? whyMayNotLead(reading, group, name)
-    return reason === undefined ? undefined : { reason, isTemporary: lasting === undefined }
+  if (primary === undefined || isWholeShard) return { all }
+  const found = yield* Effect.mapError(inspect, ({ detail }) => unreadable(detail))
+  const nameOf = (id?: string) => found.members.find(({ aliases }) => aliases?.includes(id ?? "") === true)?.name
+  const reading = withoutRejoin(found, nameOf(primary.id))
+  const group = reading.groups.find(({ leader, rule }) => rule === "promotion" && leader === nameOf(primary.id))
+  const handoverTo = (replica: string | undefined) => {
+    const to = nameOf(all.find(({ address, primaryId }) => address === replica && primaryId === primary.id)?.id)
+    return group === undefined || to === undefined ? undefined : { reading, group, to }
   }
-  return all.map((server) => (server.primaryId === primary.id ? { ...server, unfit: unfitOf(nameOf(server)) } : server))
+  const unfitOf = ({ address }: ClusterServer): ClusterServer["unfit"] => {
+    const handover = handoverTo(address)
+    if (handover === undefined) return { reason: "the servers disagree about the shard", isTemporary: true }
+    const lasting = whyNoHandover({ ...handover, group: settled(handover.group), acceptsUnchecked })
+    const objection = lasting ?? whyNoHandover({ ...handover, acceptsUnchecked })
+    return objection && { reason: objection.detail, isTemporary: lasting === undefined }
+  }
+  return {
+    all: all.map((server) => (server.primaryId === primary.id ? { ...server, unfit: unfitOf(server) } : server)),
+    handoverTo
+  }
+})
+
+/** A primary that leaves need not be able to follow its successor. */
+const withoutRejoin = (reading: EngineReading, primary: string | undefined): EngineReading => ({
+  ...reading,
+  findings: reading.findings.map((finding) =>
+    finding.blocksRejoin === true
+      ? { ...finding, members: finding.members.filter((name) => name !== primary) }
+      : finding
+  )
 })
 
 /** A cancel has nothing to undo here, but a server that was reset must still be forgotten. */
 const step = Effect.fnUntraced(function* (
-  { inspect, valkey }: { readonly valkey: ValkeyMembers; readonly inspect: Inspect },
-  intent: ServersIntent,
-  consent: Consent,
+  { execute, inspect, movingSlots, valkey }: Readings & { readonly valkey: ValkeyMembers; readonly execute: Execute },
+  removal: ServersIntent & Consent,
   mode: Mode
-): Effect.fn.Return<PartReport> {
-  const removal = { ...intent, ...consent }
-  const read = yield* valkey.read(intent.seeds).pipe(
-    Effect.mapError(({ message }) => ({ detail: message })),
-    Effect.flatMap((all) => (mode === "undo" ? Effect.succeed(all) : withFitness(all, removal, inspect))),
-    Effect.result
-  )
-  if (Result.isFailure(read)) return blocked(read.failure.detail, unreadableRemedy)
-  const next = nextServerStep(removal, read.success)
-  const leaving = read.success.filter(({ id }) => intent.servers.includes(id))
+) {
+  const servers = yield* Effect.mapError(valkey.read(removal.seeds), ({ message }) => unreadable(message))
+  const { all, handoverTo } = mode === "undo" ? { all: servers } : yield* withFitness(servers, removal, inspect)
+  const next = nextServerStep(removal, all)
+  const leaving = all.filter(({ id }) => removal.servers.includes(id))
   const isDone = next._tag === "Done"
   const report: PartReport = {
-    ...checkServerRemoval(removal, read.success),
+    ...checkServerRemoval(removal, all),
     isDone,
     presence: isDone ? "removed" : presenceOf(leaving)
   }
   const isHalfOut = leaving.some(({ answers, knows }) => answers && knows.length === 0)
   if (mode === "undo" && !isHalfOut) return { ...report, blockers: [], isDone: true }
   if (mode === "check") {
-    const { blockers = [], unchecked = [] } =
-      (yield* valkey.checkRights?.(removal, read.success) ?? Effect.undefined) ?? {}
+    const { blockers = [], unchecked = [] } = (yield* valkey.checkRights?.(removal, all) ?? Effect.undefined) ?? {}
     return {
       ...report,
       blockers: [...report.blockers, ...blockers],
@@ -150,15 +168,25 @@ const step = Effect.fnUntraced(function* (
   }
   if (next._tag === "Blocked" || next._tag === "Done") return report
   if (next._tag === "Wait") return { ...report, waitsFor: next.waitsFor }
-  const { summary } = next
-  return yield* Effect.match(valkey.send(next.change), {
-    onSuccess: (): PartReport => ({ ...report, sent: { summary, outcome: "Accepted" } }),
-    onFailure: ({ detail, isRefusal, message }): PartReport => {
-      // Any other refusal may come from a server that has not heard the latest yet.
-      const outcome = detail.startsWith("NOPERM") ? "Refused" : isRefusal ? "NotYet" : "Unknown"
-      return { ...report, sent: { summary, outcome, detail: message } }
-    }
-  })
+  const { change, summary } = next
+  const isFailover = change.command === "CLUSTER FAILOVER"
+  const moving = isFailover ? yield* movingSlots : undefined
+  if (moving !== undefined) return { ...report, waitsFor: `a moment to ${summary}: ${moving}` }
+  const handover = isFailover ? handoverTo?.(change.at[0]) : undefined
+  const send = Effect.match(
+    Effect.suspend(() => valkey.send(change)),
+    { onSuccess: () => accepted, onFailure: outcomeOf }
+  )
+  const { _tag: outcome, ...said } = yield* execute({ send, handover })
+  return { ...report, sent: { summary, outcome, ...said } }
+})
+
+const accepted: ChangeOutcome = { _tag: "Accepted" }
+
+/** A refusal other than NOPERM may come from a server that has not heard the latest yet. */
+const outcomeOf = ({ detail, isRefusal, message }: ValkeyCommandFailed): ChangeOutcome => ({
+  _tag: detail.startsWith("NOPERM") ? "Refused" : isRefusal ? "NotYet" : "Unknown",
+  detail: message
 })
 
 const presenceOf = (leaving: ReadonlyArray<{ readonly answers: boolean }>): PartReport["presence"] => {

@@ -59,6 +59,10 @@ export const open = Effect.fnUntraced(function* (
     onAnswers?.(Schema.encodeSync(Schema.toCodecJson(Inspection))(last))
     return clusterReading(last)
   })
+  const movingSlots = failover.pipe(
+    Effect.flatMap((driver) => driver.movingSlots),
+    Effect.catch(({ detail }) => Effect.succeed(detail))
+  )
   const session: EngineSession = {
     rearrange,
     inspect,
@@ -70,13 +74,11 @@ export const open = Effect.fnUntraced(function* (
     nodes: Effect.flatMap(connect, (parts) => nodesOf(Context.get(parts, ValkeyCluster), engine)),
     measure: (limits) => Effect.suspend(() => measureSlots({ ...limits, connect, survey: last, window })),
     handOver: handOverBy(failover),
-    restartObstacle: failover.pipe(
-      Effect.flatMap(({ movingSlots }) => movingSlots),
-      Effect.catch(({ detail }) => Effect.succeed(detail))
-    ),
+    restartObstacle: movingSlots,
     removal: Effect.flatMap(
       Effect.promise(() => import("./removal.ts")),
-      ({ openRemoval }) => openRemoval(engine, key, inspect({ timeout: usualInspectTimeout, readsData: true }))
+      ({ openRemoval }) =>
+        openRemoval(engine, key, { inspect: inspect({ timeout: usualInspectTimeout, readsData: true }), movingSlots })
     )
   }
   return session

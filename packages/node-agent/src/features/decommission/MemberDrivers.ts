@@ -1,7 +1,9 @@
 import { Context } from "effect"
 
 import type { OpenEngine } from "../../runtime/engines/OpenEngines.ts"
+import type { Executor } from "../groups/executor.ts"
 import type { GroupDelegates } from "./groupDelegates.ts"
+import type { Fence } from "./makeFence.ts"
 
 /** The engines whose members an operation changes. */
 export class MemberDrivers extends Context.Service<
@@ -10,5 +12,7 @@ export class MemberDrivers extends Context.Service<
     readonly groups: GroupDelegates
     /** This agent's engines that take members out by themselves. */
     readonly removing: ReadonlyArray<OpenEngine>
+    readonly executor: Executor
+    readonly fence: Fence
   }
 >()("@coterie/node-agent/features/decommission/MemberDrivers") {}

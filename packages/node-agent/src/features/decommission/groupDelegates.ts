@@ -12,9 +12,7 @@ import { delegate } from "../../peers/delegate.ts"
 import { gather, livingAgents } from "../../peers/gather.ts"
 import { type OpenEngine, OpenEngines } from "../../runtime/engines/OpenEngines.ts"
 import { GroupIntent } from "../drain/intents/Operation.ts"
-import { executor } from "../groups/executor.ts"
-import type { Fence } from "./makeFence.ts"
-import { type GroupOrder, stepInGroup } from "./parts/groupPart.ts"
+import { type Delegate, type GroupOrder, stepInGroup } from "./parts/groupPart.ts"
 
 /** The request is true if the caller has the feature switched off, and so does only dry runs. */
 const listCall = PeerCall.make({
@@ -77,10 +75,13 @@ export interface GroupDelegates {
 }
 
 /** Serves this agent's groups to the others until the scope closes. */
-export const makeGroupDelegates = Effect.fnUntraced(function* (isEnabled: () => boolean, fence: Fence) {
+export const makeGroupDelegates = Effect.fnUntraced(function* (
+  isEnabled: () => boolean,
+  sender: Omit<Delegate, "readEngines">
+) {
   const membership = yield* Membership
   const local = yield* localGroups
-  const here = { fence, readEngines: (yield* EngineHealth).thorough, executor: yield* executor }
+  const here = { ...sender, readEngines: (yield* EngineHealth).thorough }
   const listAt = yield* delegate(listCall, (onlyChecks) =>
     isEnabled() || onlyChecks === true ? local.list : Effect.fail(notEnabled)
   )

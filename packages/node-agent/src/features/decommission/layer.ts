@@ -9,6 +9,7 @@ import { PeerNetwork } from "../../peers/PeerNetwork.ts"
 import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
 import { onReload } from "../../runtime/reload/Reloader.ts"
 import { openIntents } from "../drain/intents/Intents.ts"
+import { executor } from "../groups/executor.ts"
 import { DecommissionGroup } from "./api.ts"
 import { type decommissionSections, switchedOff } from "./config.ts"
 import { makeGroupDelegates } from "./groupDelegates.ts"
@@ -55,7 +56,8 @@ const serve = Effect.fnUntraced(function* (config: Config, isEnabled: () => bool
   const removing = all.filter(({ session }) => session().removal !== undefined)
   const { agents } = yield* PeerNetwork
   const fence = makeFence(election, () => termFloor(agents.current()))
-  const drivers = { groups: yield* makeGroupDelegates(isEnabled, fence), removing }
+  const here = { executor: yield* executor, fence }
+  const drivers = { ...here, groups: yield* makeGroupDelegates(isEnabled, here), removing }
   const store = makeOperationStore(intents)
   const votes = makeVoteMover(store, election, yield* serveCandidacy(config))
   const { ask, start } = yield* makeLeaderRequests(store, election, isEnabled, votes).pipe(

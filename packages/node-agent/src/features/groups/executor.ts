@@ -55,9 +55,8 @@ interface Handover<A, E> extends Proposal<E> {
   readonly endingOf: (exit: Exit.Exit<A, E>) => Ending
 }
 
-/** A change that was chosen from a reading of the group's members. */
+/** Why a group's members change, and what a handover among those changes is checked against. */
 interface MemberOrder<E> extends Pick<Proposal, "acceptsUnchecked" | "group" | "read" | "successors"> {
-  readonly change: MemberChange
   readonly cause: LeaderCause
   readonly fence: Effect.Effect<void, E>
 }
@@ -106,22 +105,39 @@ export const executor = Effect.gen(function* () {
     )
   }
 
+  /**
+   * Sends a change that was chosen from a reading of the members. With `to`, it is a handover. Returns the engine's
+   * response, or the refusal of a handover in the same form. Only the fence fails.
+   */
+  const sendChange = <E>(
+    send: Effect.Effect<ChangeOutcome>,
+    to: string | undefined,
+    order: MemberOrder<E>
+  ): Effect.Effect<ChangeOutcome, E> =>
+    to === undefined
+      ? Effect.andThen(order.fence, send)
+      : Effect.catchIf(
+          handOver({ ...order, to, isCaughtUp: true, send, endingOf: endingOfChange }),
+          (error) => error instanceof HandOverFailed,
+          ({ detail, reason }) => Effect.succeed({ _tag: reason === "blocked" ? "NotYet" : "Refused", detail } as const)
+        )
+
   return {
     handOver,
+    sendChange,
     /** A dry run of `handOver`, for a request that goes on to another agent. */
     check: Effect.fnUntraced(function* <E>(proposal: Proposal<E>) {
       const detail = yield* turns.whyNotNow(successorsOf(proposal))
       yield* detail === undefined ? checkReading(proposal) : Effect.fail(inTurn(detail))
     }),
-    /** Returns the engine's response, or the refusal of a handover in the same form. Only the fence fails. */
-    changeMembers: <E>(view: MembersView, { change, ...order }: MemberOrder<E>): Effect.Effect<ChangeOutcome, E> => {
-      const send = Effect.suspend(() => view.send(change))
-      if (change._tag !== "TransferLeadership") return Effect.andThen(order.fence, send)
-      const to = view.reading.members.find(({ id }) => id === change.member)?.name ?? change.member
-      return Effect.catchIf(
-        handOver({ ...order, to, isCaughtUp: true, send, endingOf: endingOfChange }),
-        (error) => error instanceof HandOverFailed,
-        ({ detail, reason }) => Effect.succeed({ _tag: reason === "blocked" ? "NotYet" : "Refused", detail } as const)
+    /** `sendChange` for the driver of a consensus group. */
+    changeMembers: <E>(view: MembersView, { change, ...order }: MemberOrder<E> & { readonly change: MemberChange }) => {
+      const member = change._tag === "TransferLeadership" ? change.member : undefined
+      const to = view.reading.members.find(({ id }) => id === member)?.name ?? member
+      return sendChange(
+        Effect.suspend(() => view.send(change)),
+        to,
+        order
       )
     }
   }

@@ -1,10 +1,11 @@
 /** One step of an engine's own remover. */
 import { Effect } from "effect"
 
-import { blocked, type Consent, type Mode, type PartReport } from "../../../engines/MemberRemover.ts"
+import { blocked, type Consent, type Execute, type Mode, type PartReport } from "../../../engines/MemberRemover.ts"
 import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
 import type { EngineIntent } from "../../drain/intents/Operation.ts"
 import { MemberDrivers } from "../MemberDrivers.ts"
+import { cause } from "./groupPart.ts"
 
 /** What to do when the agent that leads cannot reach an engine at all. */
 export const backendRemedy = "give every voter the backend"
@@ -18,13 +19,22 @@ export const removerOf = ({ remover }: OpenEngine) =>
 
 /** Takes one fresh reading, and at most one step. */
 export const stepInEngine = Effect.fnUntraced(
-  function* ({ engine, intent }: EngineIntent, consent: Consent, mode: Mode) {
-    const { removing } = yield* MemberDrivers
+  function* ({ engine, intent }: EngineIntent, consent: Consent, mode: Mode, token?: number) {
+    const { executor, fence, removing } = yield* MemberDrivers
     const found = removing.find(({ name }) => name === engine) ?? removing.find(({ kind }) => kind === engine)
     const remover = found && (yield* removerOf(found))
-    return remover === undefined
-      ? blocked(`the agent that leads has no backend ${engine}`, backendRemedy)
-      : yield* remover.step(intent, consent, mode)
+    if (remover === undefined) return blocked(`the agent that leads has no backend ${engine}`, backendRemedy)
+    // A custom engine's remover may send its changes by itself.
+    if (mode !== "check") yield* fence(token)
+    const execute: Execute = ({ handover, send }) =>
+      executor.sendChange(send, handover?.to, {
+        group: handover?.group.name ?? engine,
+        read: Effect.succeed(handover),
+        acceptsUnchecked: consent.acceptsUnchecked,
+        cause,
+        fence: fence(token)
+      })
+    return yield* remover.step(intent, consent, mode, execute)
   },
   Effect.catch(({ problem, remedy }) => Effect.succeed<PartReport>(blocked(problem, remedy)))
 )

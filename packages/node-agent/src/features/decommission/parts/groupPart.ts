@@ -29,7 +29,8 @@ export interface Delegate {
   readonly executor: Executor
 }
 
-const cause = { kind: "decommission", reason: "the old leader is being taken out" }
+/** What the history says about a handover. */
+export const cause = { kind: "decommission", reason: "the old leader is being taken out" }
 
 /** Fails with a sentence when the reading is of another cluster. */
 export const stepInGroup = Effect.fnUntraced(function* (

@@ -19,7 +19,9 @@ export const partsOf = (operation: Operation, mode: Mode) => {
       Effect.catch((problem) => Effect.succeed(blocked(problem, unreadableRemedy)))
     )
   )
-  const inEngines = intentsOf(operation).map((intent) => stepInEngine(intent, consent, mode))
+  const inEngines = intentsOf(operation).map((intent) =>
+    Effect.flatMap(ownToken, (token) => stepInEngine(intent, consent, mode, token))
+  )
   const parts: ReadonlyArray<
     Effect.Effect<PartReport, never, MemberDrivers | Effect.Services<ReturnType<typeof stepInDrain>>>
   > = [stepInDrain(operation, mode), ...inGroups, ...inEngines]
