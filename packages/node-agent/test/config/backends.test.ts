@@ -4,7 +4,7 @@ import { Effect, FileSystem, Redacted } from "effect"
 
 import { describeConfig } from "../../src/config/describeConfig.ts"
 import { valkeyEngine } from "../../src/engines/valkey/config.ts"
-import { valkeyOptions } from "../../src/features/slots/balance/valkeyOptions.ts"
+import { valkeyOptions } from "../../src/features/slots/balance/makeSlots.ts"
 import { AgentConfig, loadConfig } from "../AgentConfig.ts"
 import { load, problemsOf } from "./problems.ts"
 

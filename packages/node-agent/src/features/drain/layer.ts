@@ -1,9 +1,10 @@
 /** Starts the feature `drain`. */
-import { Membership } from "@coterie/membership"
+import { Membership, monotonicMillis } from "@coterie/membership"
 import { type Decided, Overrides as StoredOverrides } from "@coterie/rebalancer"
 import { DateTime, Effect, Layer } from "effect"
 
 import { hasVote } from "../../config/voters.ts"
+import { etaMillis, notePace, type Pace } from "../../core/pace.ts"
 import { PeerNetwork } from "../../peers/PeerNetwork.ts"
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
 import { Status } from "../../runtime/status/Status.ts"
@@ -13,11 +14,11 @@ import { reportUnreadable } from "./intents/reportUnreadable.ts"
 import { makeOverrides } from "./makeOverrides.ts"
 import { makeTurns } from "./makeTurns.ts"
 import { Overrides } from "./Overrides.ts"
+import type { Workload } from "./responses.ts"
 import { overridesStatus } from "./status.ts"
 import { Turns } from "./Turns.ts"
+import { watchDrains } from "./watchDrains.ts"
 import { Workloads, type WorkloadSource } from "./Workloads.ts"
-import { makeWorkloads } from "./workloads/makeWorkloads.ts"
-import { watchDrains } from "./workloads/watchDrains.ts"
 
 /**
  * The libraries' layers look for the library's `Overrides`. Without it, a kind's layer or the rebalancer's loop in a
@@ -28,6 +29,43 @@ const forLibraries: Layer.Layer<never, never, Overrides> = Layer.unwrap(
     decisions === undefined ? Layer.empty : Layer.succeed(StoredOverrides, decisions)
   )
 )
+
+/** Builds `Workloads`: the list of sources, and how fast each drained node empties. */
+const makeWorkloads = (): Workloads["Service"] => {
+  const sources: Array<WorkloadSource> = []
+  const paces = new Map<string, ReadonlyMap<string, Pace>>()
+  const count = (workloads: ReadonlyArray<Workload>) => {
+    const counts = new Map<string, number>()
+    for (const { count, kind } of workloads) {
+      if (count === undefined && sources.some((source) => source.kind === kind && source.isCounted === true))
+        return undefined
+      counts.set(kind, (counts.get(kind) ?? 0) + (count ?? 1))
+    }
+    return counts
+  }
+  return {
+    register: (source) => Effect.sync(() => void sources.push(source)),
+    sources: Effect.succeed(sources),
+    on: (node, decided) =>
+      Effect.map(
+        Effect.forEach(sources, (source) => source.on(node, decided)),
+        (found) => found.flat()
+      ),
+    count,
+    eta: (node, workloads) =>
+      Effect.map(monotonicMillis, (now) => {
+        const counts = count(workloads)
+        if (counts === undefined) return undefined
+        const before = paces.get(node) ?? new Map<string, Pace>()
+        const kinds = new Set([...before.keys(), ...counts.keys()])
+        const after = new Map([...kinds].map((kind) => [kind, notePace(before.get(kind), counts.get(kind) ?? 0, now)]))
+        paces.set(node, after)
+        const etas = [...after.values()].flatMap((pace) => etaMillis(pace, now) ?? [])
+        const isKnown = counts.size === 0 || etas.some((eta) => eta > 0)
+        return isKnown ? Math.max(0, ...etas) : undefined
+      })
+  }
+}
 
 /** Provides `Overrides`, `Turns` and `Workloads`, makes this node follow the overrides, and serves their routes. */
 export const drainLayer = Layer.effectDiscard(

@@ -1,22 +1,24 @@
 /** Opens the primaries of an engine, places them, and offers them to the status and to the routes about groups. */
 import { Finding } from "@coterie/election"
-import { Membership, PeerCall } from "@coterie/membership"
+import { Membership, monotonicMillis, PeerCall } from "@coterie/membership"
 import { Effect, Ref, Schema } from "effect"
 
-import type { EnginePrimaries, PrimariesHost, PrimariesOffer } from "../../engines/EnginePrimaries.ts"
+import type { EnginePrimaries, PrimariesHost, PrimariesOffer, SeenFailover } from "../../engines/EnginePrimaries.ts"
 import { UnreadList } from "../../peers/UnreadList.ts"
 import { shareFromLeader } from "../../runtime/election/shareFromLeader.ts"
 import type { OpenEngine } from "../../runtime/engines/OpenEngines.ts"
+import { EventLog } from "../../runtime/events/EventLog.ts"
 import { onReload } from "../../runtime/reload/Reloader.ts"
 import { Status } from "../../runtime/status/Status.ts"
+import { causeOf, explainCause } from "../groups/core/leaderChanges.ts"
 import { Groups } from "../groups/Groups.ts"
+import type { HandOver, LeaderChange } from "../groups/history/LeaderChange.ts"
 import { PrimariesReport } from "../groups/responses.ts"
 import { isCalled, promote, stepDown } from "./byHand.ts"
 import { primariesByRank } from "./byRank/primariesByRank.ts"
 import type { PrimariesConfig } from "./config.ts"
 import { makeFailovers } from "./makeFailovers.ts"
 import { makePlacer, type Placer } from "./makePlacer.ts"
-import { makeRecorder } from "./makeRecorder.ts"
 
 /**
  * Only the agents' leader knows its mode, its cooldown and its failures. It replies null if it cannot explain the
@@ -110,3 +112,47 @@ const makeExplain = Effect.fnUntraced(function* (
     return (yield* ofLeader({ group })) ?? (yield* here(group))
   })
 })
+
+/**
+ * Records the failovers that an engine sees in the history and the events, each with its cause. `noun` is what the
+ * engine calls a group. `recordedAtMillis` is the monotonic time of the last failover.
+ */
+const makeRecorder = Effect.fnUntraced(function* (noun: string) {
+  const { history, observer } = yield* Groups
+  const events = yield* EventLog
+  let recordedAtMillis = -Infinity
+  const record = Effect.fnUntraced(function* (failovers: ReadonlyArray<SeenFailover>) {
+    if (failovers.length === 0) return
+    recordedAtMillis = yield* monotonicMillis
+    const [known, asked] = yield* Effect.all([history.all, observer.handOvers], { concurrency: 2 })
+    for (const seen of failovers) {
+      const change = changeOf(seen, known, asked)
+      yield* history.record([change])
+      const instead = change.from === undefined ? "" : ` in place of ${change.from}`
+      const reason = `${change.to} is the primary of ${noun} ${change.group}${instead}: ${explainCause(change)}`
+      yield* events.record({ _tag: "notice", notice: "StoreLeader", reason })
+    }
+  })
+  return { record, recordedAtMillis: () => recordedAtMillis }
+})
+
+/** If another agent has recorded the failover already, its record wins, so that the history shows the failover once. */
+const changeOf = (
+  seen: SeenFailover,
+  known: ReadonlyArray<LeaderChange>,
+  asked: ReadonlyArray<HandOver>
+): LeaderChange => {
+  const { from, isSameAs, to } = seen
+  const {
+    cause = isSameAs === undefined ? causeOf(seen, asked) : asked.findLast(isSameAs)?.cause,
+    group = seen.group,
+    term = seen.term
+  } = known.findLast(isSameAs ?? ((other) => other.group === seen.group && other.term === seen.term)) ?? {}
+  return {
+    group,
+    to,
+    ...(from !== undefined && { from }),
+    ...(term !== undefined && { term }),
+    ...(cause && { cause })
+  }
+}

@@ -1,22 +1,23 @@
+import { monotonicMillis } from "@coterie/membership"
 /** What the ports of a cluster share: connections, the way to see the whole cluster, and its events. */
 import { checkOptions } from "@coterie/membership/internal/options"
 import type { PlannedMove } from "@coterie/rebalancer/internal/MigrationDispatcher"
 import { Effect, PubSub, type Scope, Stream } from "effect"
 
-import { type ClusterView, findObstacle, findOldServer } from "./core/clusterView.ts"
+import { type ClusterView, findObstacle, findOldServer, type PrimaryView } from "./core/clusterView.ts"
 import { handCommands } from "./core/handCommands.ts"
 import type { LargeKeys } from "./core/largeKeys.ts"
-import type { Readiness } from "./core/readiness.ts"
+import { newcomerSeconds, type Readiness, readinessOf } from "./core/readiness.ts"
 import { explainCommandFailure } from "./core/refusals.ts"
-import type { Shard } from "./core/replies.ts"
+import { readLibraries, type Shard } from "./core/replies.ts"
 import { findRisk, readSettings, settingNames } from "./core/settings.ts"
 import type { Reading } from "./core/slotLoads.ts"
 import { countSlots } from "./core/slots.ts"
-import { makeReadiness } from "./makeReadiness.ts"
 import { countMigration } from "./migrationMetrics.ts"
 import { askNodes, observe, primaryOf } from "./observe.ts"
 import { type ClusterUnreachable, findShards, hasSlots, type Listed } from "./readCluster.ts"
 import { makeSlotReader } from "./readCounters.ts"
+import { AllowsNoReplica } from "./SlotMover.ts"
 import { makeSend, type Send, type ValkeyClientMissing, type ValkeyCommandFailed } from "./ValkeyClient.ts"
 import type { ValkeyCluster } from "./ValkeyCluster.ts"
 import type { ValkeyEvent } from "./ValkeyEvent.ts"
@@ -148,5 +149,59 @@ const describeShard = (shard: Shard) => {
     slots: countSlots(shard.slots),
     ranges: shard.slots,
     servers: shard.nodes
+  }
+}
+
+/** Each refusal counts in the server's `ACL LOG`, so the question is not repeated for this long. */
+const refusalMillis = 60_000
+
+/**
+ * Finds out which primaries can take slots. `noteServers` must hear each list of shards. The servers of the first list
+ * are no newcomers.
+ */
+const makeReadiness = (send: Send) => {
+  let joinedAt: ReadonlyMap<string, number> | undefined
+  let refusedAt = -Infinity
+
+  const askCode = ({ address, equipment }: PrimaryView, now: number) => {
+    if (equipment.libraries === 0) return Effect.succeed(new Map<string, string>())
+    if (now - refusedAt < refusalMillis) return Effect.undefined
+    return send(address, "FUNCTION LIST", "WITHCODE").pipe(
+      Effect.map(readLibraries),
+      Effect.catchIf(
+        ({ isRefusal }) => isRefusal,
+        () => Effect.sync(() => void (refusedAt = now))
+      )
+    )
+  }
+
+  return {
+    noteServers: (shards: ReadonlyArray<Shard>): Effect.Effect<void> =>
+      Effect.map(monotonicMillis, (now) => {
+        const ids = shards.flatMap(({ nodes }) => nodes.map(({ id }) => id))
+        joinedAt = new Map(ids.map((id) => [id, joinedAt ? (joinedAt.get(id) ?? now) : -Infinity]))
+      }),
+    readiness: Effect.fnUntraced(function* ({
+      owners,
+      primaries
+    }: ClusterView): Effect.fn.Return<Readiness, ValkeyCommandFailed> {
+      const now = yield* monotonicMillis
+      const codes = yield* Effect.forEach(primaries, (primary) => askCode(primary, now), { concurrency: 8 })
+      const owning = new Set(owners)
+      const { unchecked, waits } = readinessOf(
+        primaries.map((primary, index) => {
+          const own = primary.shards.find(({ nodes }) => nodes.some(({ id }) => id === primary.id))
+          return {
+            ...primary,
+            code: codes[index],
+            isEmpty: !owning.has(primary.shard),
+            isNewcomer: now - (joinedAt?.get(primary.id) ?? now) < 1000 * newcomerSeconds,
+            listedReplicas: (own?.nodes.length ?? 1) - 1
+          }
+        })
+      )
+      const allowsNoReplica = yield* AllowsNoReplica
+      return { unchecked, waits: waits.filter(({ lacks }) => !(allowsNoReplica && lacks === "replica")) }
+    })
   }
 }

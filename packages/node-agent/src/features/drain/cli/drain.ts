@@ -8,10 +8,10 @@ import { nodeId } from "../../../cli/nodeId.ts"
 import { note, printReport } from "../../../cli/print/output.ts"
 import { OverridesApi } from "../api.ts"
 import { nameOfPin } from "../core/pins.ts"
+import { describeDecision } from "../describeOverride.ts"
 import { refusalOfLast } from "../lastNode.ts"
 import { NodeDrainReport, OverridesReport, reasonsIn } from "../responses.ts"
 import { awaitEmpty, describeWorkloads } from "./awaitEmpty.ts"
-import { whileDrained } from "./whileDrained.ts"
 
 /** Time for the agents to find a leader, and then to write to a majority of disks. */
 const deciding = Duration.seconds(15)
@@ -139,3 +139,37 @@ const describeUndrain = ({ member, undrained = [member] }: NodeDrainReport): str
 
 const describePause = ({ pausedUntil }: OverridesReport): string =>
   `automatic moves are paused until ${pausedUntil}; drains continue`
+
+/**
+ * Ends the wait for a drain that was taken back. `read`, which fails once the drain that `begun` reports is over.
+ * `steering` asks the agents' leader.
+ */
+export const whileDrained = <E, R>(
+  begun: NodeDrainReport,
+  read: Effect.Effect<NodeDrainReport, E, R>,
+  steering: Effect.Effect<OverridesReport, E, R>
+): Effect.Effect<NodeDrainReport, E | CliFailure, R> => {
+  const { member } = begun
+  const ended = (cause: string) =>
+    new CliFailure({
+      code: exitCode.underWay,
+      detail: `the drain ended before ${member} was empty: ${cause}`
+    })
+  let wasDraining = begun.draining
+  return Effect.gen(function* () {
+    const report = yield* read
+    if (report.decided) return report
+    if (!begun.decided) {
+      if (wasDraining && !report.draining) return yield* ended("it was undrained, or its agent restarted")
+      wasDraining = report.draining
+      return report
+    }
+    // The node's own copy of the decisions may not have the drain yet.
+    const confirmed = yield* Effect.orElseSucceed(steering, () => undefined)
+    if (confirmed === undefined || confirmed.drained.includes(member)) return report
+    const undrained = describeDecision({ _tag: "undrain", node: member })
+    // The operator's name may precede the action, and a reason may follow it.
+    const entry = confirmed.record.findLast(({ decision }) => ` ${decision.split(": ")[0]}`.endsWith(` ${undrained}`))
+    return yield* ended(entry?.decision ?? undrained)
+  })
+}

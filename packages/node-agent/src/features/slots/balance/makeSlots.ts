@@ -1,38 +1,40 @@
 /** Builds `Slots`: connects to the cluster, and starts the loop of the agents' leader. */
 import { Membership } from "@coterie/membership"
 import { ElectionGate, Placement, reportPendingMoves } from "@coterie/rebalancer"
-import { Context, Effect, Layer, Option, Stream, SubscriptionRef } from "effect"
+import { Context, Duration, Effect, Layer, Option, Stream, SubscriptionRef } from "effect"
 
 import { AgentFailed } from "../../../AgentFailed.ts"
 import { BalanceRefused } from "../../../api/problems.ts"
 import { type ValkeyEngine, valkeyEngine } from "../../../engines/valkey/config.ts"
+import { valkeyConnection } from "../../../engines/valkey/connection.ts"
 import {
   AllowsNoReplica,
   layerValkey,
   SlotMover,
   ValkeyCluster,
+  type ValkeyEvent,
   ValkeyFailover,
   ValkeyServers
 } from "../../../engines/valkey/driver/valkey.ts"
+import type { Happening } from "../../../runtime/events/AgentEvent.ts"
 import { EventLog } from "../../../runtime/events/EventLog.ts"
 import { onReload } from "../../../runtime/reload/Reloader.ts"
 import { isWithin } from "../../../runtime/reload/settings.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import { Turns } from "../../drain/Turns.ts"
 import { makePlanRuns } from "../../rebalancer/balance/planRuns.ts"
+import { shortenSlots } from "../../rebalancer/core/shortenSlots.ts"
 import { ShardBalance } from "../../rebalancer/shards/ShardBalance.ts"
 import type { SlotsConfig } from "../config.ts"
 import { agentMarks } from "../core/agentMarks.ts"
 import { drainingShards, type Drains } from "../core/shardDrains.ts"
 import type { Slots } from "../Slots.ts"
 import { watchServers } from "../watchServers.ts"
-import { noteMigrations } from "./migrationNotice.ts"
 import { type OrderedPlacement, orderedPlacement } from "./orderedPlacement.ts"
 import { startSlotLoop } from "./slotLoop.ts"
 import { makeSlotPlans, type SlotPlans } from "./slotPlans.ts"
 import { makeSlotProblems } from "./slotProblems.ts"
 import { makeSlotWaits } from "./slotWaits.ts"
-import { valkeyOptions } from "./valkeyOptions.ts"
 
 /** Runs until the scope closes. Fails with `AgentFailed` for options that cannot be used. */
 export const makeSlots = Effect.fnUntraced(function* (engine: ValkeyEngine, config: SlotsConfig) {
@@ -146,4 +148,60 @@ const makeSlotRuns = Effect.fnUntraced(function* ({ cluster, mover, placement, p
     return run
   })
   return { apply, runs: { current: runs.current, stop: runs.interrupt } }
+})
+
+/**
+ * Slots that moved, or could not, as events of the agent. Records what happens while slots move, until it is
+ * interrupted.
+ */
+const noteMigrations = (
+  migrations: ValkeyCluster["Service"]["events"],
+  events: EventLog["Service"]
+): Effect.Effect<void> =>
+  Stream.runForEach(migrations, (event) => {
+    const notice = noticeOf(event)
+    if (notice === undefined) return Effect.void
+    if (event._tag !== "MigrationFailed") return events.record(notice)
+    const { count, detail, from, to } = event
+    const fields = { event: "migration.failed", from, to, slots: count, detail }
+    return Effect.andThen(Effect.logWarning("a slot migration failed", fields), events.record(notice))
+  })
+
+/** Undefined for what is not worth an event of its own. */
+const noticeOf = (event: ValkeyEvent): Happening | undefined => {
+  switch (event._tag) {
+    case "MigrationCompleted": {
+      const { count, from, pauseMillis, slots, to, tookMillis } = event
+      return notice(
+        event._tag,
+        `${count} ${count === 1 ? "slot" : "slots"} (${shortenSlots(slots)}) moved from ${from} to ${to} in ${Math.round(tookMillis)} ms; clients waited ${Math.round(pauseMillis)} ms at most`
+      )
+    }
+    case "MigrationFailed":
+      return notice(event._tag, `slots ${shortenSlots(event.slots)} stay on ${event.from} for now: ${event.detail}`)
+    case "MigrationStarted":
+    case "Waiting":
+      return undefined
+  }
+}
+
+const notice = (name: string, reason: string): Happening => ({ _tag: "notice", notice: name, reason })
+
+/**
+ * The options of the Valkey engine, out of the agent's configuration. Fails with `AgentFailed` when a file cannot be
+ * read.
+ */
+export const valkeyOptions = Effect.fnUntraced(function* (
+  engine: ValkeyEngine,
+  { acceptEvictions, backpressureCpu, enableSlotStats, memoryReserve, mode, pauseMax }: SlotsConfig["rebalancer"]
+) {
+  return {
+    ...(yield* valkeyConnection(engine.engine, engine.path.join("."))),
+    pauseMax: Duration.toMillis(pauseMax),
+    memoryReserve,
+    acceptEvictions,
+    ...(backpressureCpu === undefined ? {} : { backpressureCpu }),
+    // Acting needs the statistics; advising changes no setting of a server unless it is told to.
+    enableSlotStats: enableSlotStats ?? mode === "act"
+  }
 })

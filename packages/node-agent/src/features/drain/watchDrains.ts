@@ -1,9 +1,9 @@
 /** Metrics on the progress of drains. The agents' leader reports them for the whole cluster. */
 import { Duration, Effect, Metric, Stream } from "effect"
 
-import { AgentElection } from "../../../runtime/election/AgentElection.ts"
-import { Overrides } from "../Overrides.ts"
-import { Workloads } from "../Workloads.ts"
+import { AgentElection } from "../../runtime/election/AgentElection.ts"
+import { Overrides } from "./Overrides.ts"
+import { Workloads } from "./Workloads.ts"
 
 const remaining = Metric.gauge("drain_remaining", {
   description:

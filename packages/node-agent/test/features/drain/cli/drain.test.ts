@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 
-import { whileDrained } from "../../../../src/features/drain/cli/whileDrained.ts"
+import { whileDrained } from "../../../../src/features/drain/cli/drain.ts"
 import { describeDecision } from "../../../../src/features/drain/describeOverride.ts"
 
 const report = (decided: boolean, draining: boolean) => ({ member: "n3", decided, draining, holds: [] })

@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Effect, References } from "effect"
 
 import { HandOverFailed } from "../../../../src/engines/HandOver.ts"
-import { makeHandOvers } from "../../../../src/features/primaries/byRank/makeHandOvers.ts"
+import { makeHandOvers } from "../../../../src/features/primaries/byRank/primariesByRank.ts"
 
 const group = { name: "main", term: 3 }
 const run = () => new HandOverFailed({ kind: "unknown", detail: "run CLIENT UNPAUSE" })

@@ -2,10 +2,10 @@ import { assert, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
 import { TestClock } from "effect/testing"
 
-import { Overrides } from "../../../../src/features/drain/Overrides.ts"
-import { Workloads } from "../../../../src/features/drain/Workloads.ts"
-import { watchDrains } from "../../../../src/features/drain/workloads/watchDrains.ts"
-import { AgentElection } from "../../../../src/runtime/election/AgentElection.ts"
+import { Overrides } from "../../../src/features/drain/Overrides.ts"
+import { watchDrains } from "../../../src/features/drain/watchDrains.ts"
+import { Workloads } from "../../../src/features/drain/Workloads.ts"
+import { AgentElection } from "../../../src/runtime/election/AgentElection.ts"
 
 it.effect.each([
   [0, 31],
