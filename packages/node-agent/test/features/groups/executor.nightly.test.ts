@@ -261,6 +261,8 @@ describe.each(entrances)("$name", (entrance) => {
     Effect.gen(function* () {
       const agents = yield* start(entrance)
       yield* agents.answered.close
+      // A failover cannot be interrupted, so the agents could not stop after a failed assertion.
+      yield* Effect.addFinalizer(() => agents.answered.open)
       yield* Effect.forkChild(begin(agents))
       yield* until(agents.sent, ({ length }) => length > 0)
       if (!accepts.includes("restart")) {
