@@ -98,17 +98,20 @@ const storageOf = (clusters: () => ReadonlyMap<string, Cluster>): NonNullable<Gr
 
 const observe = Effect.fnUntraced(function* (cluster: Cluster) {
   const { local, options } = cluster
-  const { id: self, leader } = yield* readStatus(cluster, local, options.statusTimeout)
+  const own = yield* readStatus(cluster, local, options.statusTimeout)
+  const { id: self, leader } = own
   if (leader === undefined) return yield* noLeader()
   const originOf = (member: EtcdMember | undefined) =>
     member?.id === self ? local : member?.origins.find((origin) => !isDowngrade(local, origin))
-  const origin = originOf((yield* readList(cluster, local, false)).find(({ id }) => id === leader))
+  const origin =
+    leader === self ? local : originOf((yield* readList(cluster, local, false)).find(({ id }) => id === leader))
   if (origin === undefined)
     return yield* new Unavailable({ detail: `the leader ${leader} advertises no usable client URL` })
-  const { committed } = yield* readStatus(cluster, origin, options.statusTimeout)
+  const status = leader === self ? own : yield* readStatus(cluster, origin, options.statusTimeout)
+  const { committed } = status
   // 3.4 ignores `linearizable`, so its list is only as new as what the leader has applied.
-  const led = yield* probe(cluster, origin, leader, committed)
-  if (led?.leader !== leader || led.applied < committed) return yield* noLeader()
+  const led = status.applied >= committed ? status : yield* probe(cluster, origin, leader, committed)
+  if (led?.id !== leader || led.leader !== leader || led.applied < committed) return yield* noLeader()
   const listed = yield* readList(cluster, origin, true)
   const answers = yield* Effect.forEach(
     listed,
@@ -156,7 +159,7 @@ const observeMember = Effect.fnUntraced(function* (
 ) {
   const { clientUrls, id, isLearner, name, peerUrls } = member
   const { committed, origin, term } = leader
-  const status = at === undefined ? undefined : yield* probe(cluster, at, id, committed)
+  const status = id === leader.id ? leader : at === undefined ? undefined : yield* probe(cluster, at, id, committed)
   const readEnd = Effect.flatMap(readStatus(cluster, origin, cluster.options.statusTimeout), (later) =>
     later.id === leader.id && later.leader === leader.id ? Effect.succeed(later.committed) : Effect.fail(noLeader())
   )
