@@ -14,7 +14,7 @@ const readingOf = (changes = {}) => ({
     kind: "group",
     name,
     leader: "n1",
-    copies: [{ member: "n1", state: "current" }],
+    copies: [{ member: "n1", canLead: true, state: "current" }],
     ...changes[name]
   }))
 })
@@ -46,10 +46,29 @@ it.effect("a change in one group outdates the inspection of that group alone", (
   Effect.gen(function* () {
     const check = yield* startChecks()
     assert.isEmpty(yield* check(5))
-    const changes = { t3: { leader: "n2" }, t7: { copies: [{ member: "n1", state: "down" }] } }
+    const changes = { t3: { leader: "n2" }, t7: { copies: [{ member: "n1", canLead: true, state: "down" }] } }
     assert.deepStrictEqual(yield* check(5, changes), ["t3", "t7"])
     // A check that overlaps with the last one must not use an older inspection either.
     assert.deepStrictEqual(yield* check(1, changes), ["t3", "t7"])
+  })
+)
+
+const beside = (other) => ({
+  t7: {
+    copies: [
+      { member: "n1", canLead: true, state: "current" },
+      { member: "n4", ...other }
+    ]
+  }
+})
+
+it.effect("a move outdates the inspection of its group only once the members have settled", () =>
+  Effect.gen(function* () {
+    const check = yield* startChecks("b")
+    assert.isEmpty(yield* check(5, beside({ canLead: false, state: "down" })))
+    assert.isEmpty(yield* check(10, beside({ canLead: false, state: "current" })))
+    assert.isEmpty(yield* check(10, beside({ canLead: true, state: "current" })))
+    assert.deepStrictEqual(yield* check(15, beside({ canLead: true, state: "current" })), ["t7"])
   })
 )
 
@@ -66,7 +85,9 @@ it.effect("an idle group is left to the agent beside its leader, until it change
   Effect.gen(function* () {
     const check = yield* startChecks("b")
     assert.isEmpty(yield* check(1000))
-    assert.deepStrictEqual(yield* check(1, { t7: { copies: [{ member: "n1", state: "down" }] } }), ["t7"])
+    assert.deepStrictEqual(yield* check(1, { t7: { copies: [{ member: "n1", canLead: true, state: "down" }] } }), [
+      "t7"
+    ])
     assert.deepStrictEqual(yield* check(1, {}, "dead"), names)
   })
 )

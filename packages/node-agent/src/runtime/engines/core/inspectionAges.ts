@@ -3,16 +3,23 @@ import { driverIdOf } from "@coterie/election/rules"
 
 import type { GroupsSeen } from "../../../engines/core/chooseReadings.ts"
 
-/** What the agents have observed of each group, and since when. */
-export type Observed = ReadonlyMap<string, { readonly text: string; readonly sinceMillis: number }>
+/** What the agents have observed of each group. Inspections from before `sinceMillis` are out of date. */
+export type Observed = ReadonlyMap<
+  string,
+  { readonly faults: string; readonly members: string; readonly changedAtMillis: number; readonly sinceMillis: number }
+>
 
 /** An inspection takes about a dozen requests for each group, so the pause grows with the node's groups. */
 const restMillisPerGroup = 2500
 const restMillisMax = 200_000
 
+/** Longer than the time between two steps of a move. */
+const settleMillis = 15_000
+
 /**
- * A group has changed if it has another leader, other members or other alarms, or if a member has stopped or begun to
- * respond.
+ * Another leader, other alarms, or a voter that has gone down or returned outdates a group's inspection at once. Other
+ * changes of its members count once they have settled: a move makes five of them, and its steps inspect the group
+ * themselves.
  */
 export const withObserved = (before: Observed, seen: ReadonlyArray<GroupsSeen>, nowMillis: number): Observed =>
   new Map(
@@ -20,9 +27,14 @@ export const withObserved = (before: Observed, seen: ReadonlyArray<GroupsSeen>, 
       reading.groups.map((group) => {
         const id = driverIdOf(group)
         const known = before.get(id)
-        const replicas = group.copies.map(({ canLead, member, state }) => [member, canLead, state])
-        const text = JSON.stringify([group.leader, replicas, alarms?.get(id)])
-        return [id, known?.text === text ? known : { text, sinceMillis: nowMillis }] as const
+        const down = group.copies.filter(({ canLead, state }) => canLead && state === "down")
+        const faults = JSON.stringify([group.leader, down.map(({ member }) => member), alarms?.get(id)])
+        const members = JSON.stringify(group.copies.map(({ canLead, member, state }) => [member, canLead, state]))
+        if (known?.faults !== faults)
+          return [id, { faults, members, changedAtMillis: nowMillis, sinceMillis: nowMillis }]
+        const changedAtMillis = known.members === members ? known.changedAtMillis : nowMillis
+        const sinceMillis = nowMillis - changedAtMillis >= settleMillis ? changedAtMillis : known.sinceMillis
+        return [id, { faults, members, changedAtMillis, sinceMillis }] as const
       })
     )
   )
