@@ -35,15 +35,17 @@ export const databaseSize = Effect.fnUntraced(function* ({ engine }: HostParts, 
     if (request === undefined || request.pollUnsafe() !== undefined) request = yield* Effect.forkIn(count, scope)
     yield* Effect.timeoutOption(Fiber.await(request), "500 millis")
   })
+  // Each step of a move lists the replicas, and a count costs etcd all of its metrics.
+  const askSparingly = yield* Effect.cachedWithTTL(ask, "5 seconds")
   return {
     fileBytes: Effect.map(files, ({ bytes }) => bytes),
     /** Asks the engine. Undefined unless it has responded since the last call. */
     nextCount: Effect.map(ask, () => (last === taken ? undefined : (taken = last)?.count)),
-    /** It asks the engine only if the files have changed. */
+    /** It asks the engine only if the files have changed, and at most every 5 s. */
     bytes: Effect.gen(function* () {
       const { bytes, version } = yield* files
       if (engine.countSize === undefined || !(yield* isAlive(home.record().process))) return bytes
-      if (last?.version !== version || last.count.log === undefined) yield* ask
+      if (last?.version !== version || last.count.log === undefined) yield* askSparingly
       return last?.count.bytes ?? bytes
     })
   }

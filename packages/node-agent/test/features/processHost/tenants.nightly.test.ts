@@ -171,10 +171,12 @@ describe.for(etcdVersions)("the size of $name", (version) => {
     const replica = await node.found("a")
     await version.write(replica, "k".repeat(200_000))
     await until("its count", async () => (await node.stateOf(replica)).databaseBytes > 200_000)
-    await until("it is small", async () => (await node.stateOf(replica)).databaseBytes < 2 ** 20)
-    const { body } = await httpAnswer(`${replica.url}/metrics`)
-    const counted = Number(/^etcd_mvcc_db_total_size_in_bytes (\S+)/m.exec(body)[1])
-    assert.strictEqual((await node.stateOf(replica)).databaseBytes, counted)
+    await until("it is etcd's own figure", async () => {
+      const { body } = await httpAnswer(`${replica.url}/metrics`)
+      const counted = Number(/^etcd_mvcc_db_total_size_in_bytes (\S+)/m.exec(body)[1])
+      return counted > 200_000 && (await node.stateOf(replica)).databaseBytes === counted
+    })
+    assert.isBelow((await node.stateOf(replica)).databaseBytes, 2 ** 20)
   })
 })
 
