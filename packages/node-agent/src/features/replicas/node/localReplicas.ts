@@ -1,6 +1,6 @@
 /** Watches the replicas on this node, and reports them. It also tells the engine's drivers which groups they have. */
 import { monotonicMillis } from "@coterie/membership"
-import { Deferred, Duration, Effect, Latch, Random, Result, type Scope, Struct } from "effect"
+import { Deferred, Duration, Effect, Latch, Random, Result, type Scope, Semaphore, Struct } from "effect"
 
 import type { ReplicaFailure } from "../../../hosting/replicaFailure.ts"
 import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
@@ -86,7 +86,7 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
   })
   yield* Effect.forkScoped(Effect.forever(poll))
 
-  const readAgain = (group: string) => Effect.all([listing.list, views.read(group), records.followViews])
+  const readAgain = (group: string) => Effect.all([listing.refresh, views.read(group), records.followViews])
   const versionOf = yield* makeVersions
   const report = Effect.fnUntraced(function* ({ assign = [], known, refresh, token }: ReportRequest) {
     const fenced = yield* Effect.result(records.assign(assign, token))
@@ -219,8 +219,14 @@ const makeListing = ({ engine, host, store }: LocalNode) => {
     }
     return yield* Effect.fromResult(result)
   })
+  const turn = Semaphore.makeUnsafe(1)
   return {
     list,
+    /** Ends once a list that was asked for after this call has returned. Steps of many groups at once share one. */
+    refresh: Effect.suspend(() => {
+      const earlier = asked
+      return turn.withPermit(Effect.suspend(() => (answered > earlier ? Effect.void : Effect.asVoid(list))))
+    }),
     tellDrivers,
     last: visible,
     noteStopFailure: (why: string | undefined) => void (stopFailure = why),

@@ -161,6 +161,6 @@ const buildAndCommit = Effect.fnUntraced(function* (
   // The old replicas stop before the copy serves.
   yield* refreshNodes(group, tools)
   if (!(yield* settle)) return yield* unsettled("recovery", copy)
-  yield* tools.records.store(yield* snapshotOf(group, tools))
+  yield* tools.records.store(snapshotOf(group, tools))
   return warnings
 })

@@ -36,7 +36,7 @@ export const resizeGroup = Effect.fnUntraced(function* (request: SetRequest, rou
   yield* registry.change(group, change)
   if ([port, clientCa, maxBytes].some((one) => one !== undefined)) {
     yield* refreshNodes(group, tools)
-    yield* tools.records.store(yield* snapshotOf(group, tools))
+    yield* tools.records.store(snapshotOf(group, tools))
   }
   const wanted = describeWanted(request)
   yield* announce(`${group}: ${by} set it to ${wanted}`)

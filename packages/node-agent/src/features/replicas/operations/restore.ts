@@ -149,6 +149,6 @@ const buildAndCommit = Effect.fnUntraced(function* (
   )
   yield* refreshNodes(group, tools)
   if (!(yield* settle).includes(node)) return yield* unsettled("restore", copy)
-  yield* tools.records.store(yield* snapshotOf(group, tools))
+  yield* tools.records.store(snapshotOf(group, tools))
   return warnings
 })

@@ -9,7 +9,7 @@ import { type GroupTools, snapshotOf } from "../reconciler/GroupTools.ts"
 export const storeIdentity = Effect.fnUntraced(function* (group: string, identity: GroupIdentity, tools: GroupTools) {
   const snapshot = snapshotOf(group, tools)
   yield* tools.records.remember(group, identity)
-  yield* tools.records.store(yield* snapshot)
+  yield* tools.records.store(snapshot)
   const isStored = (yield* snapshot).status.records.some(
     (record) => record.identity?.id === identity.id && record.identity.epoch >= identity.epoch
   )

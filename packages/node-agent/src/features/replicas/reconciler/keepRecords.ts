@@ -1,6 +1,6 @@
 /** The coordinator remembers each group's identity, and has the nodes store it with their replicas. */
 import { monotonicMillis } from "@coterie/membership"
-import { Effect, FiberMap, Random } from "effect"
+import { Effect, Fiber, FiberMap, Option, Random } from "effect"
 
 import { Refused } from "../../../hosting/replicaFailure.ts"
 import { isLater, type Origin } from "../model/core/identity.ts"
@@ -73,11 +73,16 @@ export const makeRecordKeeper = Effect.fnUntraced(function* ({ identities, repor
     /** Continues or begins the group's identity. Fails if the reading is not one of this group. */
     confirm: confirmReading,
     /** Sends one group's changes, and waits for the nodes. A node that fails no longer counts as up. */
-    store: ({ status, cluster }: GroupSnapshot) =>
-      Effect.forEach(assignmentsOf(status, cluster), ([node, all]) => reports.assign(node, all), {
+    store: Effect.fnUntraced(function* <R>(snapshot: Effect.Effect<GroupSnapshot, never, R>) {
+      const pending = Effect.map(snapshot, ({ cluster, status }) => assignmentsOf(status, cluster))
+      // The round has usually just sent the same changes.
+      const calls = (yield* pending).flatMap(([node]) => Option.toArray(FiberMap.getUnsafe(sending, node)))
+      yield* Fiber.awaitAll(calls)
+      yield* Effect.forEach(yield* pending, ([node, all]) => reports.assign(node, all), {
         concurrency: "unbounded",
         discard: true
-      }),
+      })
+    }),
     /** Sends all changes, in one call for each node, and does not wait. */
     afterRound
   }

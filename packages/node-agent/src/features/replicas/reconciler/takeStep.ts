@@ -31,7 +31,7 @@ export const takeStep = Effect.fnUntraced(function* (task: Task, tools: StepTool
   const { group, mayAct } = task
   const snapshot = snapshotOf(group, tools)
   yield* refreshNodes(group, tools, changingNodes(yield* snapshot))
-  yield* tools.records.store(yield* snapshot)
+  yield* tools.records.store(snapshot)
   const { status, cluster } = yield* snapshot
   if (mayAct) yield* stopLeftBehind(status, tools)
   const token = mayAct && status.identity !== undefined ? tools.token : undefined
@@ -92,11 +92,13 @@ const notDone = { isDone: false, failure: undefined }
 
 /**
  * The nodes whose part in the group is changing. Their reports must be newer than the last step, and a stray is
- * compared with a member.
+ * compared with a member. A step that was just carried out has either left the hosts alone, or ended with the report of
+ * the host that it changed.
  */
 const changingNodes = (snapshot: GroupSnapshot) => {
-  const { intents, strays } = snapshot.status
-  const nodes = [...intents, ...strays].map(({ node }) => node)
+  const { intents, progress, strays } = snapshot.status
+  const followsStep = progress?.wasDone === true && progress.repeats === 0
+  const nodes = [...(followsStep ? [] : intents), ...strays].map(({ node }) => node)
   const member = strays.length > 0 ? delegatesOf(snapshot).slice(0, 1) : []
   return [...nodes, ...member]
 }

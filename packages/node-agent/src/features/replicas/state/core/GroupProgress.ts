@@ -86,6 +86,9 @@ const gapMillisMax = 60_000
 /** A move is given up when a host was asked for the same thing this often. */
 const attemptsMax = 5
 
+/** For 5 s after its start, a leader of etcd refuses to remove a voter. Each attempt costs an inspection. */
+const removalPauseMillis = 2000
+
 export type Silences = Pick<GroupProgress, "readAt" | "silentSince">
 
 /** `inherited` is what the same coordinator knew in its previous term. */
@@ -103,7 +106,10 @@ export const afterStep = (
   const isMoving = result.moving.length > 0 && kind !== "Blocked"
   const isUrgent = result.mayAct && (isMoving || kind === "Change" || kind === "Host")
   const pauseMax = isUrgent && failure === undefined ? Math.min(1000, pollMillis) : pollMillis
-  const pause = Math.min(pauseMax, 200 * 2 ** (isUrgent ? repeats : 2 * repeats + 1))
+  const isEarlyRemoval = result.sent?.change === "Remove" && result.sent.outcome === "NotYet"
+  const pause = isEarlyRemoval
+    ? Math.min(removalPauseMillis, pollMillis)
+    : Math.min(pauseMax, 200 * 2 ** (isUrgent ? repeats : 2 * repeats + 1))
   // A step that was carried out before, and is chosen again, has had no effect yet.
   const isNewlyDone = isDone && !(isRepeat && before.wasDone)
   return {

@@ -38,6 +38,12 @@ it("gives a move up only when it has made no progress for long", () => {
   assert.deepStrictEqual(after(11, (index) => behind(100 + index)).givenUp, ["new"])
 })
 
+const putOff = (change: string) => after(1, () => ({ kind: "Change", sent: { change, outcome: "NotYet" } })).dueAt
+
+it("waits 2 s before it repeats a removal that the engine has put off, and less for another change", () => {
+  assert.deepStrictEqual([putOff("Remove"), putOff("Promote")], [2000, 200])
+})
+
 it("gives a move up whose replica crashes after each start", () => {
   const start = { kind: "Host", summary: "start", isDone: true }
   assert.deepStrictEqual(after(9, (index) => (index % 2 === 0 ? start : {})).givenUp, ["new"])
