@@ -9,14 +9,15 @@
 import { monotonicMillis } from "@coterie/membership"
 import { logSeldom } from "@coterie/membership/internal/logSeldom"
 import { checkOptions, duration, timeProblem } from "@coterie/membership/internal/options"
-import { Duration, Effect, Layer, Redacted, Schema } from "effect"
+import { Duration, Effect, Fiber, Layer, Redacted, Schema } from "effect"
 
+import { atEndOfTurn } from "../batched.ts"
 import { LeaseStore, type LeaseStoreError, type TakeOver } from "../LeaseStore.ts"
 import { makeStoreCall } from "../storeCall.ts"
 import { forgottenLeadsMillis, type RedisMemory, remember } from "./core/redisLease.ts"
 import { makeConnect } from "./redisConnections.ts"
 import { makeRedisPrimary } from "./redisPrimary.ts"
-import type { Notes } from "./redisScript.ts"
+import type { Notes, ScriptReply } from "./redisScript.ts"
 import { readRedisUrl } from "./redisUrl.ts"
 
 /** Options of the store in `@coterie/election/store/redis`. */
@@ -41,7 +42,7 @@ export const layerRedis = (options: (typeof RedisLeaseOptions)["~type.make.in"])
   Layer.effect(LeaseStore, Effect.flatMap(checkOptions("store/redis", RedisLeaseOptions, options), make))
 
 const make = Effect.fnUntraced(function* (options: typeof RedisLeaseOptions.Type) {
-  const { call, memoryOf } = yield* makeCalls(options)
+  const { call, memoryOf, read } = yield* makeCalls(options)
 
   const waitMillisOf = (name: string, { cover, ttlMillis }: Pick<TakeOver, "cover" | "ttlMillis">) =>
     Effect.map(monotonicMillis, (nowMillis) => {
@@ -51,7 +52,7 @@ const make = Effect.fnUntraced(function* (options: typeof RedisLeaseOptions.Type
 
   const takeOver = Effect.fnUntraced(function* (name: string, claim: TakeOver) {
     const { epochMin, from, holder, ttlMillis } = claim
-    if (memoryOf(name) === undefined) yield* call(name, "read")
+    if (memoryOf(name) === undefined) yield* read(name, "read")
     const memory = memoryOf(name)
     if (memory === undefined) return undefined
     const waitMillis = yield* waitMillisOf(name, claim)
@@ -70,14 +71,14 @@ const make = Effect.fnUntraced(function* (options: typeof RedisLeaseOptions.Type
 
   return LeaseStore.of({
     system: "redis",
-    read: (name) => Effect.map(call(name, "read"), ({ lease }) => lease),
+    read: (name) => Effect.map(read(name, "read"), ({ lease }) => lease),
     takeOver,
     waitMillis: waitMillisOf,
     renew: (name, by) => change(name, "renew", [by.holder, by.epoch]),
     release: (name, by) => change(name, "release", [by.holder, by.epoch]),
     notes: {
       read: (name, note) =>
-        Effect.map(call(name, "readNote"), ({ notes: { byName } }) =>
+        Effect.map(read(name, "readNote"), ({ notes: { byName } }) =>
           Object.hasOwn(byName, note) ? byName[note] : undefined
         ),
       write: (name, note, { by, from, text }) => change(name, "writeNote", [by.holder, by.epoch, note, from, text])
@@ -131,5 +132,18 @@ const makeCalls = Effect.fnUntraced(function* ({ timeout, url }: typeof RedisLea
   })
   const call = (name: string, operation: LeaseStoreError["operation"], own: ReadonlyArray<string | number> = []) =>
     during(operation)(send(name, operation, own))
-  return { call, memoryOf: (name: string): RedisMemory | undefined => memories.get(name) }
+
+  // One script returns a lease with all its notes. A read that has left may be stale, so only those of one turn share it.
+  const unsent = new Map<string, Fiber.Fiber<ScriptReply, LeaseStoreError>>()
+  const read = Effect.fnUntraced(function* (name: string, operation: "read" | "readNote") {
+    const context = yield* Effect.context()
+    let reading = unsent.get(name)
+    if (reading === undefined) {
+      reading = Effect.runForkWith(context)(call(name, operation))
+      unsent.set(name, reading)
+      atEndOfTurn(() => unsent.delete(name))
+    }
+    return yield* Fiber.join(reading)
+  })
+  return { call, read, memoryOf: (name: string): RedisMemory | undefined => memories.get(name) }
 })

@@ -24,24 +24,39 @@ export const noOffsets =
  * new id. The field `process` proves that case: the process is the same, and has received nothing as a replica since. A
  * promotion shows in `master_replid2` as well, which `CONFIG RESETSTAT` does not reset.
  *
+ * `INFO` takes most of the script's time, so only a takeover, a renewal or a new replication id reads all three
+ * sections.
+ *
  * Numbers stay text where they can, because Lua prints only 14 digits. Epochs and the notes' time rise with the
  * server's clock, in ms. If a script cannot read that clock, the caller's stands in.
  */
 export const leaseScript = `
 local info = redis.call('INFO', 'replication')
 if not info:find('role:master', 1, true) then return redis.error_reply('READONLY this server is a replica') end
-local function get(field) return redis.call('HGET', KEYS[1], field) or '' end
-local function set(...) redis.call('HSET', KEYS[1], ...) end
-local about = redis.call('INFO', 'server')
+local fields, sections = {}, {}
+local function get(field)
+  fields[field] = fields[field] or redis.call('HGET', KEYS[1], field) or ''
+  return fields[field]
+end
+local function set(...)
+  redis.call('HSET', KEYS[1], ...)
+  local given = { ... }
+  for index = 1, #given, 2 do fields[given[index]] = given[index + 1] end
+end
+local function about(section, pattern)
+  sections[section] = sections[section] or redis.call('INFO', section)
+  return sections[section]:match(pattern)
+end
 local hasReplicas = info:find('connected_slaves:[1-9]')
-if hasReplicas and not info:find('slave0:[^\\n]*offset=') and (info:find('slave0:') or about:find('dragonfly_version:')) then
+if hasReplicas and not info:find('slave0:[^\\n]*offset=') and (info:find('slave0:') or about('server', 'dragonfly_version:')) then
   return redis.error_reply('ERR ${noOffsets}')
 end
-local runId = about:match('run_id:(%x+)')
-local received = redis.call('INFO', 'stats'):match('total_net_repl_input_bytes:(%d+)')
-local function processAs(id) return id .. '/' .. (runId or '') .. '/' .. (received or '') end
-local isUnchanged = runId and received and info:find('master_replid2:0+%s') and get('process') == processAs(get('server'))
+local function runId() return about('server', 'run_id:(%x+)') end
+local function received() return about('stats', 'total_net_repl_input_bytes:(%d+)') end
+local function processAs(id) return id .. '/' .. (runId() or '') .. '/' .. (received() or '') end
 local replid = info:match('master_replid:(%x+)')
+local isUnchanged = get('server') ~= replid and get('process') ~= '' and runId() and received()
+  and info:find('master_replid2:0+%s') and get('process') == processAs(get('server'))
 local configEpoch, named, callerMillis = table.remove(ARGV, 1), table.remove(ARGV, 1), table.remove(ARGV, 1)
 local server = (isUnchanged and get('server') or replid) .. '/' .. configEpoch
 local operation, knownAt, known = ARGV[1], ARGV[2], ARGV[3]
@@ -53,7 +68,7 @@ local function number(field) return tonumber(get(field)) or 0 end
 local function millis()
   local time = redis.pcall('TIME')
   if time[1] then return time[1] * 1000 + math.floor(time[2] / 1000) end
-  return tonumber(about:match('server_time_usec:(%d+)%d%d%d') or callerMillis)
+  return tonumber(about('server', 'server_time_usec:(%d+)%d%d%d') or callerMillis)
 end
 local function rising(least) return string.format('%.0f', math.max(least, millis())) end
 local function writtenAt()

@@ -502,3 +502,21 @@ describe.skipIf(!requireEngine("redis", "a store in one Redis").available)("a st
     }).pipe(Effect.scoped)
   )
 })
+
+it.live.skipIf(!requireEngine("redis", "leases in Redis").available)(
+  "reads of a lease and its notes share one script if they begin together, and not once it has left",
+  () =>
+    Effect.gen(function* () {
+      const { servers, url } = yield* start()
+      const store = yield* open(url)
+      const by = yield* take(store, "shared", "a")
+      yield* store.notes.write("shared", "text", { by, from: 0, text: "kept" })
+      yield* servers[0].command("CONFIG", "RESETSTAT")
+      const later = Effect.callback((resume) => void setImmediate(() => resume(store.read("shared"))))
+      const [lease, note] = yield* Effect.all([store.read("shared"), store.notes.read("shared", "text"), later], {
+        concurrency: 3
+      })
+      assert.deepStrictEqual([lease?.holder, note?.text], ["a", "kept"])
+      assert.include(yield* servers[0].command("INFO", "commandstats"), "cmdstat_eval:calls=2,")
+    })
+)
