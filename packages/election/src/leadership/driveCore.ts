@@ -6,7 +6,7 @@
  */
 import { makeAlarm } from "@coterie/membership/internal/alarm"
 import { keepRunning } from "@coterie/membership/internal/keepRunning"
-import { Clock, Effect, Latch, Semaphore } from "effect"
+import { Clock, Effect, Fiber, Latch, Semaphore } from "effect"
 
 import { leaseTimeReader } from "./SuspendClock.ts"
 
@@ -41,21 +41,32 @@ export interface CoreDriver<Event, Act> {
  */
 export const driveCore = Effect.fnUntraced(function* <Event, Act>(core: Core<Event, Act>) {
   const { nowMillis, settled = Effect.void } = core
-  const turn = yield* Semaphore.make(1)
+  const context = yield* Effect.context()
+  const turn = Semaphore.makeUnsafe(1)
   let stepped = Latch.makeUnsafe()
   const due = Latch.makeUnsafe()
-  const alarm = makeAlarm(yield* Clock.Clock, () => due.openUnsafe())
+  // Starts at the first deadline, which the election of a short job never reaches.
+  let ticking: Fiber.Fiber<never> | undefined
+  const wake = (): void => {
+    ticking ??= Effect.runForkWith(context)(
+      Effect.andThen(due.await, Effect.forever(tickOrSleep).pipe(keepRunning("timer")))
+    )
+    due.openUnsafe()
+  }
+  const alarm = makeAlarm(yield* Clock.Clock, wake)
   // An event may come after the scope has closed. An alarm set then would keep the process alive.
   let isClosed = false
   const setAlarm = Effect.map(nowMillis, (now) => {
+    if (isClosed) return
     const leftMillis = core.deadlineMillis(now) - now
-    if (leftMillis <= 0) due.openUnsafe()
-    else if (!isClosed) alarm.setIn(leftMillis)
+    if (leftMillis <= 0) wake()
+    else alarm.setIn(leftMillis)
   })
   yield* Effect.addFinalizer(() =>
-    Effect.sync(() => {
+    Effect.suspend(() => {
       isClosed = true
       alarm.clear()
+      return ticking === undefined ? Effect.void : Fiber.interrupt(ticking)
     })
   )
 
@@ -81,11 +92,10 @@ export const driveCore = Effect.fnUntraced(function* <Event, Act>(core: Core<Eve
       return holds() ? Effect.void : Effect.andThen(next.await, until(holds))
     })
 
-  const tickOrSleep = Effect.flatMap(nowMillis, (now): Effect.Effect<unknown> => {
+  const tickOrSleep: Effect.Effect<unknown> = Effect.flatMap(nowMillis, (now): Effect.Effect<unknown> => {
     due.closeUnsafe()
     return core.deadlineMillis(now) <= now ? apply(core.tick) : Effect.andThen(setAlarm, due.await)
   })
-  yield* stepped.await.pipe(Effect.andThen(Effect.forever(tickOrSleep).pipe(keepRunning("timer"))), Effect.forkScoped)
 
   return { apply, until } satisfies CoreDriver<Event, Act>
 })

@@ -1,6 +1,6 @@
 /** The jobs of several processes on one store in memory, with faults, on `TestClock`. */
 import { assert, it } from "@effect/vitest"
-import { Clock, Duration, Effect, Fiber, Logger } from "effect"
+import { Clock, Duration, Effect, Fiber, Logger, Metric } from "effect"
 import { TestClock } from "effect/testing"
 
 import { Unavailable } from "../../src/ConsensusGroups.ts"
@@ -432,4 +432,12 @@ it.effect(
     yield* pass(0.1)
     assert.throws(() => kept.check(), /no longer leads/)
   })
+)
+
+it.effect("a tick shows in the metrics neither as a leader nor as the end of an election's loop", () =>
+  inWorld(function* ({ a }) {
+    yield* Effect.andThen(a.tick(), pass(0.1))
+    const ids = (yield* Metric.snapshot).map(({ id }) => id)
+    assert.isEmpty(ids.filter((id) => id.startsWith("election_") || id === "lease_election_up"))
+  })().pipe(Effect.provideService(Metric.MetricRegistry, new Map()))
 )

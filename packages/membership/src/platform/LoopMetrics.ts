@@ -56,7 +56,7 @@ export const makeLoopMetrics = <Kind extends string = string>(name: string): Loo
       yield* Metric.value(iterations)
       yield* Metric.value(lastDuration)
       yield* Metric.value(up)
-      // A snapshot would compute every metric's value, and each tick of a job registers an election's loop.
+      // A snapshot would compute every metric's value.
       const registered = (yield* Metric.MetricRegistry).values()
       if (!registered.some(({ id }) => id === errors.id)) yield* Metric.value(noErrors)
     }),

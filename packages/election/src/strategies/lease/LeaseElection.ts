@@ -31,8 +31,8 @@ import {
 } from "./core/leaseContenderState.ts"
 import { leaseProofTerms } from "./holderDeaths.ts"
 import { drawSmallTerm, readGrants, recordGrants } from "./leaderNotes.ts"
-import { leaseElectionLoop } from "./leaseElectionMetrics.ts"
-import { makeLeaseElectionNode } from "./leaseElectionNode.ts"
+import { reportElection } from "./leaseElectionMetrics.ts"
+import { type LeaseReporter, makeLeaseElectionNode } from "./leaseElectionNode.ts"
 import { failOverOf, LeaseElectionOptions, type LeaseElectionOptionsInput, timingOf } from "./LeaseElectionOptions.ts"
 import { describeWait } from "./reportWait.ts"
 import { storedCounts } from "./storedCounts.ts"
@@ -58,23 +58,26 @@ const takePart = Effect.fnUntraced(function* (options: typeof LeaseElectionOptio
   return membership?.self === options.self ? yield* preferWorkers(election, membership, options.name) : election
 })
 
-/** Starts a contender with its leader's work. The caller must end its leadership, and close the `scope` that it gets. */
-export const contend = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.Type) {
+/** Starts a contender with its leader's work. It contends until its `scope` closes, and releases nothing by itself. */
+export const contend = Effect.fnUntraced(function* (
+  options: typeof LeaseElectionOptions.Type,
+  given: LeaseStore["Service"],
+  reporter?: LeaseReporter
+) {
   const { self, termsAbove = 0 } = options
   const smallTermsAbove = inSeconds(termsAbove)
   const timing = timingOf(options)
-  const given = yield* LeaseStore
   const { standAside, store } = withStandAside(withEpochsAbove(given, termsAbove), options.ttl)
   const proof = yield* (yield* DeathProofs).offer(leaseProofTerms(given, timing.ttlMillis))
   const holder = holderName(self, yield* randomRun, proof?.name)
   // This scope outlives the handover at shutdown, during which the node must keep renewing its lease.
   const scope = yield* Scope.fork(yield* Effect.scope)
   const news = yield* makeLeadershipNews
-  const confirmed = yield* makeLeadershipNews
   const timeOf = (millis: (state: ContenderState, now: number) => number): Effect.Effect<Duration.Duration> =>
     Effect.suspend(() => Effect.map(node.query(millis), Duration.millis))
   const work = leaderWorkOn(self, news.first, {
-    remaining: (term) => timeOf(leaseLeftMillis(term)),
+    remaining: (term) =>
+      timeOf((state, now) => (scope.state._tag === "Closed" ? 0 : leaseLeftMillis(term)(state, now))),
     termIsFencingToken: true,
     smallTerm: (term): Effect.Effect<number | undefined> =>
       drawSmallTerm(store, options.name, { holder, epoch: term }, smallTermsAbove),
@@ -94,23 +97,21 @@ export const contend = Effect.fnUntraced(function* (options: typeof LeaseElectio
     // Where writes may be lost, a lease that looks unchanged may have had another holder.
     ...(store.mayLoseWrites !== true && { vacancy: timeOf(vacancyMillis) })
   })
-  yield* leaseElectionLoop.register
   const node = yield* makeLeaseElectionNode(
     { self, holder, name: options.name, timing, proof },
     {
       announce: news.announce,
-      announceConfirmed: confirmed.announce,
+      reporter,
       // Runs in the node's scope. Work that resigns is interrupted, and that must not interrupt the lease's release.
       stopWork: (stopped) => Effect.asVoid(Effect.forkIn(work.afterWork(stopped), scope))
     }
   ).pipe(Effect.provideService(LeaseStore, store), Scope.provide(scope))
-  yield* Effect.acquireRelease(leaseElectionLoop.running(true), () => leaseElectionLoop.running(false))
   const contending: Contending = {
     whileLeader: work.whileLeader,
     quorum: node.query(({ reachable }) => ({ alive: reachable ? 1 : 0, needed: 1, present: reachable })),
     explainWait: Effect.flatMap(node.wait, (wait) => (wait ? describeWait(wait) : Effect.undefined))
   }
-  return { confirmed, contending, holder, news, node, scope, standAside }
+  return { contending, holder, news, node, scope, standAside }
 })
 
 /** What a tick of a job needs of an election. */
@@ -119,7 +120,9 @@ export type Contending = Pick<Election["Service"], "explainWait" | "quorum" | "w
 const make = Effect.fnUntraced(function* (options: typeof LeaseElectionOptions.Type) {
   const { self } = options
   const store = yield* LeaseStore
-  const { confirmed, contending, holder, news, node, scope, standAside } = yield* contend(options)
+  const confirmed = yield* makeLeadershipNews
+  const reporter = { ...(yield* reportElection(options)), announceConfirmed: confirmed.announce }
+  const { contending, holder, news, node, scope, standAside } = yield* contend(options, store, reporter)
   const { announce, changes, until } = news
   const announceAll = (leadership: Leadership) => Effect.andThen(announce(leadership), confirmed.announce(leadership))
   const view = { self, isLeader: node.query(isLeader), leadership: node.leadership }

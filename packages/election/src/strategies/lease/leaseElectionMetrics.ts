@@ -1,13 +1,39 @@
-/** Metrics and logs about the store of a lease election. */
-import { makeLoopMetrics, monotonicMillis } from "@coterie/membership"
+/** Metrics and logs of a lease election. */
+import { makeLoopMetrics, monotonicMillis, type NodeId } from "@coterie/membership"
 import { logSeldom } from "@coterie/membership/internal/logSeldom"
 import { Effect } from "effect"
 
+import { makeElectionReporter, type OwnLeadership } from "../../leadership/electionMetrics.ts"
 import type { LeaseStoreError } from "../../stores/LeaseStore.ts"
 import type { LeaseAnswer } from "./core/leaseContenderState.ts"
 
 /** Calls to the lease store: one iteration each, errors by the reason's name. */
 export const leaseElectionLoop = makeLoopMetrics<LeaseStoreError["reason"]["_tag"]>("lease_election")
+
+/**
+ * Reports a lasting election until the scope closes. The tick of a job must not: its lease would count as a second
+ * leader, and its end as the end of the loop.
+ */
+export const reportElection = Effect.fnUntraced(function* ({
+  name,
+  self
+}: {
+  readonly name: string
+  readonly self: NodeId
+}) {
+  const reporter = makeElectionReporter(name)
+  yield* Effect.andThen(leaseElectionLoop.register, reporter.start)
+  yield* Effect.acquireRelease(leaseElectionLoop.running(true), () => leaseElectionLoop.running(false))
+  let wasReachable: boolean | undefined
+  return {
+    own: (news: OwnLeadership) => reporter.own(self, news),
+    reachable: (isReachable: boolean): Effect.Effect<void> => {
+      if (isReachable === wasReachable) return Effect.void
+      wasReachable = isReachable
+      return reporter.set("quorum", isReachable ? 1 : 0)
+    }
+  }
+})
 
 /**
  * Counts failed calls, and logs an outage when it begins, seldom while it lasts, and when it ends. A store that is full

@@ -9,9 +9,10 @@ import { ProtocolViolation, TimedOut } from "../../ConsensusGroups.ts"
 import { makeProbation } from "../../deaths/probation.ts"
 import type { OfferedProof } from "../../deaths/Witness.ts"
 import type { Leadership } from "../../Election.ts"
-import { driveCore, leaseClock } from "../../leadership/driveCore.ts"
-import { makeElectionReporter } from "../../leadership/electionMetrics.ts"
+import { driveCore } from "../../leadership/driveCore.ts"
+import type { OwnLeadership } from "../../leadership/electionMetrics.ts"
 import { makeLeadershipReader } from "../../leadership/leadershipNews.ts"
+import { leaseTimeReader } from "../../leadership/SuspendClock.ts"
 import { describeReason } from "../../stores/describeReason.ts"
 import { LeaseStore, LeaseStoreError, type TakeOver } from "../../stores/LeaseStore.ts"
 import { coverOf } from "./core/cover.ts"
@@ -51,10 +52,19 @@ export interface LeaseContender {
 export interface LeaseElectionOwner {
   /** Takes the leadership after every event, changed or not. */
   announce(leadership: Leadership): Effect.Effect<void>
-  /** The same for `Election.confirmedChanges`. */
-  announceConfirmed(leadership: Leadership): Effect.Effect<void>
+  /** Undefined for the election of a tick. */
+  readonly reporter: LeaseReporter | undefined
   /** Stops the leader's work, in a fiber of its own, and runs `stopped` after it. */
   stopWork(stopped: Effect.Effect<void>): Effect.Effect<void>
+}
+
+/** What only a lasting election reports. */
+export interface LeaseReporter {
+  /** Like `announce`, for `Election.confirmedChanges`. */
+  announceConfirmed(leadership: Leadership): Effect.Effect<void>
+  /** Takes after every event whether the store responds. */
+  reachable(isReachable: boolean): Effect.Effect<void>
+  own(news: OwnLeadership): Effect.Effect<void>
 }
 
 /** A node that contends from now until its scope closes. */
@@ -62,34 +72,32 @@ export const makeLeaseElectionNode = Effect.fnUntraced(function* (
   { holder, name, proof, self, timing }: LeaseContender,
   owner: LeaseElectionOwner
 ) {
-  const nowMillis = yield* leaseClock
+  const nowMillis = yield* leaseTimeReader
   const scope = yield* Effect.scope
   const call = yield* makeCaller({ name, holder, timing, proof })
   const followCall = yield* makeFollowCall(name, timing)
   const store = yield* LeaseStore
   const { keepsReleased, mayLoseWrites, system } = store
-  let state = startContender({ node: self, holder, timing, keepsReleased, nowMillis: yield* nowMillis })
-  const reporter = makeElectionReporter(name)
-  yield* reporter.start
+  let state = startContender({ node: self, holder, timing, keepsReleased, nowMillis: nowMillis() })
   const leadershipOf = makeLeadershipReader()
-  const leadership = Effect.map(nowMillis, (millis) => leadershipOf(knownLeader(state, millis)))
-  const waitBeside = (storeMillis: number) => Effect.map(nowMillis, (now) => leaseWait(state, now, storeMillis))
+  const leadership = Effect.sync(() => leadershipOf(knownLeader(state, nowMillis())))
+  const waitBeside = (storeMillis: number) => leaseWait(state, nowMillis(), storeMillis)
   const wait = Effect.suspend(() =>
     store.waitMillis === undefined
-      ? waitBeside(0)
+      ? Effect.succeed(waitBeside(0))
       : claimTerms(timing, coverOf(state).cover, nowMillis).pipe(
           Effect.flatMap((terms) => storeWait(store, name, terms)),
-          Effect.flatMap(waitBeside)
+          Effect.map(waitBeside)
         )
   )
   const logWait = makeWaitLog(name, timing)
   if (timing.outageMillis !== undefined && mayLoseWrites === true) yield* warnOfLostWrites(system)
   const holders = yield* makeHolderWatch((dead, death) => apply({ _tag: "Died", holder: dead, death }))
   const probation = makeProbation(proof)
-  let wasReachable: boolean | undefined
+  const { reporter } = owner
 
   const driver = yield* driveCore<BareEvent, ContenderEffect>({
-    nowMillis,
+    nowMillis: Effect.sync(nowMillis),
     step: (event, now) =>
       Effect.map(Random.next, (random) => {
         const [next, effects] = stepContender(state, { ...event, nowMillis: now, random })
@@ -103,13 +111,13 @@ export const makeLeaseElectionNode = Effect.fnUntraced(function* (
       return due === undefined ? Infinity : Math.min(now + timing.pollMillis, due, probation.dueAtMillis())
     },
     tick: { _tag: "Tick" },
-    perform: (effect): Effect.Effect<unknown> =>
-      perform(effect, { apply, call, followCall, owner, reporter, scope, self, system }),
+    perform: (effect): Effect.Effect<unknown> => perform(effect, { apply, call, followCall, owner, scope, system }),
     settled: Effect.gen(function* () {
       yield* owner.announce(yield* leadership)
-      yield* owner.announceConfirmed(leadershipOf(confirmedLeader(state, yield* nowMillis)))
-      if (state.reachable !== wasReachable) yield* reporter.set("quorum", state.reachable ? 1 : 0)
-      wasReachable = state.reachable
+      if (reporter !== undefined) {
+        yield* reporter.announceConfirmed(leadershipOf(confirmedLeader(state, nowMillis())))
+        yield* reporter.reachable(state.reachable)
+      }
       yield* logWait(yield* wait)
       const seen = state.sighting?.lease?.holder
       yield* holders.watch(seen === holder ? undefined : seen)
@@ -125,17 +133,15 @@ export const makeLeaseElectionNode = Effect.fnUntraced(function* (
     wait,
     /** Answers a question about the state of this moment. */
     query: <A>(request: (state: ContenderState, nowMillis: number) => A): Effect.Effect<A> =>
-      Effect.map(nowMillis, (millis) => request(state, millis))
+      Effect.sync(() => request(state, nowMillis()))
   }
 })
 
 /** What a node acts with. */
 interface Dependencies {
-  readonly self: NodeId
   readonly system: string
   readonly scope: Scope.Scope
   readonly owner: LeaseElectionOwner
-  readonly reporter: ReturnType<typeof makeElectionReporter>
   readonly call: (call: LeaseCall) => Effect.Effect<LeaseAnswer>
   readonly followCall: FollowCall
   readonly apply: (event: BareEvent) => Effect.Effect<void>
@@ -143,7 +149,7 @@ interface Dependencies {
 
 const perform = (
   effect: ContenderEffect,
-  { apply, call, followCall, owner, reporter, scope, self, system }: Dependencies
+  { apply, call, followCall, owner, scope, system }: Dependencies
 ): Effect.Effect<unknown> => {
   switch (effect._tag) {
     case "Ask":
@@ -163,7 +169,7 @@ const perform = (
       return owner.stopWork(apply({ _tag: "WorkStopped", epoch: effect.epoch }))
     case "Lead":
     case "Lost":
-      return reporter.own(self, effect)
+      return owner.reporter?.own(effect) ?? Effect.void
     case "WentBack":
       return warnOfOldStore(system, effect)
   }
@@ -176,11 +182,11 @@ const perform = (
 const claimTerms = Effect.fnUntraced(function* (
   timing: ContenderTiming,
   cover: TakeOver["cover"],
-  nowMillis: Effect.Effect<number>
+  nowMillis: () => number
 ) {
   const ttlMillis = timing.outageMillis ?? timing.ttlMillis
   if (cover === undefined) return { ttlMillis }
-  const untilMillis = (yield* monotonicMillis) + cover.untilMillis - (yield* nowMillis)
+  const untilMillis = (yield* monotonicMillis) + cover.untilMillis - nowMillis()
   return { ttlMillis, cover: { ...cover, untilMillis } }
 })
 
@@ -197,7 +203,7 @@ const storeWait = (store: LeaseStore["Service"], name: string, terms: Pick<TakeO
 const makeCaller = Effect.fnUntraced(function* ({ holder, name, proof, timing }: Omit<LeaseContender, "self">) {
   const store = yield* LeaseStore
   const timeoutMillis = timing.ttlMillis / 3
-  const nowMillis = yield* leaseClock
+  const nowMillis = yield* leaseTimeReader
   const reportStore = makeStoreReporter(name, timing.ttlMillis)
 
   const request = (call: LeaseCall): Effect.Effect<LeaseAnswer, LeaseStoreError> => {
