@@ -3,7 +3,8 @@
  *
  * A heartbeat or a reply shows that its sender is alive. Ids outside the list never count, a leave message makes a peer
  * `left` immediately, and a stall of this process is not held against its peers. With a long list, a node watches only
- * some peers: see `heartbeatRing.ts`.
+ * some peers: see `heartbeatRing.ts`. Otherwise two peers take turns, because one exchange shows both that the other is
+ * alive.
  */
 import { beats, beginRound, noteHeard, noteNews, type Ring, type RingReport, startRing } from "./heartbeatRing.ts"
 
@@ -39,6 +40,10 @@ export interface Peer {
   /** Use the learned address although one is configured: the configured one failed last. */
   readonly useLearned: boolean
   readonly metadata: Readonly<Record<string, string>>
+  /** When the peer last replied to our beat. Undefined after a failed beat, and after a change at either end. */
+  readonly repliedAtMillis?: number | undefined
+  /** Whether the peer has sent us a beat since this round began. */
+  readonly hasBeaten?: boolean
 }
 
 /** Everything the rules need to remember. */
@@ -80,7 +85,8 @@ export type HeartbeatEvent =
 
 /** What to do about it, in order. */
 export type HeartbeatEffect =
-  | { readonly _tag: "Send"; readonly peer: string; readonly address: string }
+  /** A beat that `isOptional` is needed only if a piggyback has news for the peer. */
+  | { readonly _tag: "Send"; readonly peer: string; readonly address: string; readonly isOptional: boolean }
   | { readonly _tag: "NoAddress"; readonly peer: string }
   | Changed
   | { readonly _tag: "Ignored"; readonly from: string; readonly reason: IgnoredReason }
@@ -136,7 +142,7 @@ export const step = (state: HeartbeatState, event: HeartbeatEvent): Step => {
       return [next, [...stalled, ...effects]]
     }
     case "News":
-      return [withRing(awake, noteNews), stalled]
+      return [withRing(withEachPeer(awake, { repliedAtMillis: undefined }), noteNews), stalled]
     case "Relisted": {
       const [next, effects] = relist(awake, event)
       return [next, [...stalled, ...effects]]
@@ -184,7 +190,8 @@ const relist = (state: HeartbeatState, event: Extract<HeartbeatEvent, { _tag: "R
     const peer = fresh.peers.get(id)
     // The new ring watches every peer at first, also those that the old one left to others.
     const lastSeenMillis = isUnwatched(state, id) ? nowMillis : known.lastSeenMillis
-    if (peer !== undefined) peers.set(id, { ...known, lastSeenMillis, configuredAddress: peer.configuredAddress })
+    if (peer !== undefined)
+      peers.set(id, { ...known, lastSeenMillis, configuredAddress: peer.configuredAddress, repliedAtMillis: undefined })
     else if (known.state !== "left") {
       const left: Peer = { ...known, state: "left", sinceMillis: nowMillis }
       gone.push({ _tag: "Changed", peer: left, previous: known.state, reason: "no longer listed" })
@@ -204,7 +211,8 @@ const tick = (state: HeartbeatState, nowMillis: number): Step => {
     (nowMillis - (state.peers.get(id)?.lastSeenMillis ?? nowMillis)) / state.settings.deadAfterMillis
   const begun = withRing(state, (ring) => beginRound(ring, silenceOf))
   const [judged, deaths] = judge(startWatching(state, begun, nowMillis), nowMillis)
-  return [{ ...judged, dueMillis: nowMillis + state.settings.intervalMillis }, [...deaths, ...sends(judged)]]
+  const next = judged.ring === undefined ? withEachPeer(judged, { hasBeaten: false }) : judged
+  return [{ ...next, dueMillis: nowMillis + state.settings.intervalMillis }, [...deaths, ...sends(judged, nowMillis)]]
 }
 
 /** The silence of a peer counts only while we watch it: from the round before, if others watched it then. */
@@ -245,13 +253,24 @@ const bury = (peer: Peer, nowMillis: number): Changed => ({
 
 const silence = (peer: Peer, nowMillis: number): string => `${((nowMillis - peer.lastSeenMillis) / 1000).toFixed(1)} s`
 
-const sends = (state: HeartbeatState): ReadonlyArray<HeartbeatEffect> =>
+const sends = (state: HeartbeatState, nowMillis: number): ReadonlyArray<HeartbeatEffect> =>
   [...state.peers.values()]
     .filter(({ id }) => state.ring === undefined || beats(state.ring, id))
     .map((peer) => {
       const address = addressOf(peer)
-      return address === undefined ? { _tag: "NoAddress", peer: peer.id } : { _tag: "Send", peer: peer.id, address }
+      if (address === undefined) return { _tag: "NoAddress", peer: peer.id }
+      return { _tag: "Send", peer: peer.id, address, isOptional: isPeersTurn(state, peer, nowMillis) }
     })
+
+/**
+ * Whether this round may leave the exchange to the peer. Our own beats stay frequent enough to keep us alive there, in
+ * case its beats or our replies begin to fail. The extra half round allows for late timers.
+ */
+const isPeersTurn = ({ ring, settings }: HeartbeatState, peer: Peer, nowMillis: number): boolean =>
+  ring === undefined &&
+  peer.state === "alive" &&
+  peer.hasBeaten === true &&
+  nowMillis + 1.5 * settings.intervalMillis < (peer.repliedAtMillis ?? -Infinity) + settings.deadAfterMillis
 
 const heard = (state: HeartbeatState, event: Heard): Step => {
   const known = state.peers.get(event.from)
@@ -270,12 +289,14 @@ const heard = (state: HeartbeatState, event: Heard): Step => {
     learnedAddress: event.advertise ?? before.learnedAddress,
     // Otherwise one lost beat would leave this peer's calls for good with a copy of it that advertises another address.
     useLearned: before.useLearned && event.advertise !== before.configuredAddress,
-    metadata: event.metadata
+    metadata: event.metadata,
+    ...(event.isReply === true ? { repliedAtMillis: event.nowMillis } : { hasBeaten: true })
   }
   const reason = differs(before, after)
   const change: ReadonlyArray<Changed> =
     reason === undefined ? [] : [{ _tag: "Changed", peer: after, previous: before.state, reason }]
-  return [withRing(withPeer(state, after), (ring) => noteHeard(ring, event)), [...death, ...change]]
+  const peer = reason === undefined ? after : { ...after, repliedAtMillis: undefined }
+  return [withRing(withPeer(state, peer), (ring) => noteHeard(ring, event)), [...death, ...change]]
 }
 
 const differs = (before: Peer, after: Peer): string | undefined => {
@@ -306,9 +327,15 @@ const goodbye = (state: HeartbeatState, event: Goodbye): Step => {
 
 const unanswered = (state: HeartbeatState, id: string, address: string): HeartbeatState => {
   const peer = state.peers.get(id)
-  if (peer?.configuredAddress === undefined || peer.learnedAddress === undefined) return state
-  return withPeer(state, { ...peer, useLearned: address === peer.configuredAddress })
+  if (peer === undefined) return state
+  const useLearned = peer.learnedAddress !== undefined && address === peer.configuredAddress
+  return withPeer(state, { ...peer, useLearned, repliedAtMillis: undefined })
 }
+
+const withEachPeer = (state: HeartbeatState, change: Partial<Peer>): HeartbeatState => ({
+  ...state,
+  peers: new Map([...state.peers].map(([id, peer]) => [id, { ...peer, ...change }]))
+})
 
 const withPeer = (state: HeartbeatState, peer: Peer): HeartbeatState => ({
   ...state,
