@@ -6,9 +6,10 @@ import { openJobs } from "@coterie/election/jobs"
 import { ScheduledJobs } from "@coterie/election/ScheduledJobs"
 import { startRedisSetup } from "@coterie/tools-engines"
 import { Context, Effect, Layer } from "effect"
+import { Redis } from "ioredis"
 
 import { openRedlock } from "../../cron/openRedlock.ts"
-import type { Feature, Sample } from "../Comparison.ts"
+import type { Comparison, Feature, Sample } from "../Comparison.ts"
 import { coterieCommand } from "../coterieCommand.ts"
 import { scopedHandle } from "../scopedHandle.ts"
 import { timeOften, timeProgram } from "../timing.ts"
@@ -36,7 +37,11 @@ const tick =
 /** Reads the records with the client that `coterie` has too. */
 const readRecords = `const { Redis } = require(process.argv[1])
 const redis = new Redis(process.argv[2])
-Promise.all(process.argv.slice(3).map((name) => redis.hgetall(name))).then(console.log).then(() => redis.quit())`
+Promise.all(process.argv.slice(3).map((name) => redis.hgetall("{coterie}:" + name))).then((records) => {
+  assert(records.every(({ notes }) => notes))
+  console.log(records)
+  return redis.quit()
+})`
 
 export const feature: Feature = Effect.gen(function* () {
   const { url: store } = yield* startRedisSetup({ engine: "redis", topology: "single" })
@@ -51,20 +56,38 @@ export const feature: Feature = Effect.gen(function* () {
     await (await locks.lock(name, 10_000)).unlock()
     return "here"
   }
+  const redis = yield* Effect.acquireRelease(
+    Effect.sync(() => new Redis(store)),
+    (opened) => Effect.promise(() => opened.quit())
+  )
+  /** A lock alone would let a replica with a late clock run the tick again, and would leave no status. */
+  const runRecorded = async (name: string) => {
+    const lock = await locks.lock(name, 10_000)
+    const atMillis = Date.now()
+    const isDue = atMillis - Number(await redis.hget(`runs:${name}`, "tick")) > 1_800_000
+    if (isDue) {
+      await redis.hset(`runs:${name}`, "tick", atMillis)
+      await redis.hset(`runs:${name}`, "run", JSON.stringify({ atMillis, outcome: "succeeded" }))
+    }
+    await lock.unlock()
+    return isDue ? "here" : "elsewhere"
+  }
   const runFunction: RunOnce = (name) => Effect.promise(() => functions.runOnce({ name, period }, () => {}))
   const shown = newJobs(10 * size)
   yield* runAll(runFunction, shown)
   const recordsOf = (count: number) => shown.slice(0, count).map((name) => `shop.${name}`)
-  return {
-    tick: {
-      task: "time of the first tick of N jobs",
-      size,
-      ours: {
-        "async: `openJobs`": tick(runFunction),
-        "Effect: `ScheduledJobs`": tick((name) => jobs.runOnce({ name, period }, Effect.void))
-      },
-      peer: { name: "`redlock`, which records no run", sample: tick((name) => Effect.promise(() => runLocked(name))) }
+  const ticksBeside = (name: string, runOnce: (name: string) => Promise<string>): Comparison => ({
+    task: "time of the first tick of N jobs",
+    size,
+    ours: {
+      "async: `openJobs`": tick(runFunction),
+      "Effect: `ScheduledJobs`": tick((job) => jobs.runOnce({ name: job, period }, Effect.void))
     },
+    peer: { name, sample: tick((job) => Effect.promise(() => runOnce(job))) }
+  })
+  return {
+    tick: ticksBeside("`redlock`, which records no run", runLocked),
+    "recorded-tick": ticksBeside("`redlock`, with a record of the tick and its outcome", runRecorded),
     command: {
       task: "time to show the last runs of N jobs",
       size,
