@@ -2,7 +2,7 @@
 import { Schema } from "effect"
 
 import { EngineProblem } from "../../engines/EngineSession.ts"
-import { GroupObservation } from "../../engines/groups/GroupObservation.ts"
+import { GroupObservation } from "../../engines/groups/Observation.ts"
 
 /** One node of the engine. */
 export const NodeSurvey = Schema.Struct({

@@ -6,8 +6,15 @@ import { diagnose } from "../../engines/core/diagnose.ts"
 import { unreadable } from "../../engines/core/rules/reading.ts"
 import { isPartialView, votersOf } from "../../engines/core/survival.ts"
 import type { EngineKind } from "../../engines/EngineKind.ts"
-import { type PolledGroup, replicaReport, viewGroups } from "../../engines/groups/core/groupView.ts"
-import { failedWith, type Healths, type ReplicaHealth, replicaKey } from "../../engines/groups/core/replicaHealth.ts"
+import {
+  failedWith,
+  type Healths,
+  type PolledGroup,
+  type ReplicaHealth,
+  replicaKey,
+  replicaReport,
+  viewGroups
+} from "../../engines/groups/core/polledGroups.ts"
 import { groupsReading } from "../../engines/groups/groupsReading.ts"
 import { usualPort } from "../contact/core/target.ts"
 import type { CheckedGroup } from "./CheckedGroup.ts"

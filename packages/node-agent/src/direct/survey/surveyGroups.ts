@@ -10,7 +10,7 @@ import {
   engineProblemOf,
   type EngineSession
 } from "../../engines/EngineSession.ts"
-import { observeGroup } from "../../engines/groups/GroupObservation.ts"
+import { observeGroup } from "../../engines/groups/Observation.ts"
 import { type Contact, explainProblem, inTime } from "../contact/Contact.ts"
 import { openNode } from "../contact/openNode.ts"
 import type { NodeSurvey } from "./NodeSurvey.ts"

@@ -8,7 +8,7 @@ import { fewOf } from "@coterie/election/rules"
 import { hostOf } from "../../core/hostOf.ts"
 import { sentencesOf } from "../../core/sentencesOf.ts"
 import { diagnose } from "../core/diagnose.ts"
-import type { PolledGroup, PolledReplica } from "./core/groupView.ts"
+import type { PolledGroup, PolledReplica } from "./core/polledGroups.ts"
 
 export const groupsReading = (groups: ReadonlyArray<PolledGroup>): EngineReading => ({
   members: [...replicasById(groups)].map(([name, replicas]) => memberOf(name, replicas)),

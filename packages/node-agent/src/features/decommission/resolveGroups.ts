@@ -5,7 +5,7 @@ import { Effect, Result } from "effect"
 
 import { hostIn } from "../../core/agentAddress.ts"
 import { groupPhrase } from "../../core/groupPhrase.ts"
-import type { PolledGroup } from "../../engines/groups/core/groupView.ts"
+import type { PolledGroup } from "../../engines/groups/core/polledGroups.ts"
 import type { Blocker } from "../../engines/MemberRemover.ts"
 import { versionLabel } from "../../peers/memberLabels.ts"
 import type { GroupIntent, Operation, Replacement } from "../drain/intents/Operation.ts"

@@ -3,7 +3,7 @@ import { type EngineReading, type Finding, silenceOf } from "@coterie/election"
 import { applyRules } from "@coterie/election/rules"
 
 import { colocatedMember } from "../../core/colocatedMember.ts"
-import { hasProblem } from "../../engines/groups/core/replicaHealth.ts"
+import { hasProblem } from "../../engines/groups/core/polledGroups.ts"
 import { type NoLeader, noLeaderRule } from "../../runtime/election/core/leaderless.ts"
 import type { Checked } from "../../runtime/status/core/problemChanges.ts"
 import { agentDown } from "../../runtime/status/core/rules.ts"

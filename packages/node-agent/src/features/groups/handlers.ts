@@ -22,7 +22,7 @@ import {
   StepDownApi,
   storeApi
 } from "./api.ts"
-import type { Neighbour } from "./core/target.ts"
+import type { Neighbour } from "./core/transferRules.ts"
 import { Groups, type LocateLeaders } from "./Groups.ts"
 import { groupLeaderReport } from "./reports/groupReports.ts"
 import { mergeGroups, withDiagnosis } from "./reports/mergedReports.ts"

@@ -2,7 +2,7 @@
 import { fewOf, type Rule, rule } from "@coterie/election/rules"
 
 import { votersOf } from "../../../engines/core/survival.ts"
-import type { PolledGroup } from "../../../engines/groups/core/groupView.ts"
+import type { PolledGroup } from "../../../engines/groups/core/polledGroups.ts"
 
 /** What the nodes of an engine with groups have shown. */
 export interface CheckFacts {

@@ -2,7 +2,7 @@
  * Combines what all agents observe. The result is cheap to get, and supplies the engine's reading and the facts about
  * the agents.
  */
-import type { PolledGroup } from "../../../engines/groups/core/groupView.ts"
+import type { PolledGroup } from "../../../engines/groups/core/polledGroups.ts"
 import type { AgentObservation } from "../observe/Observation.ts"
 
 /** An agent that is dead or has left. */

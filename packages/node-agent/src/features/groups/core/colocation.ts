@@ -3,7 +3,7 @@
  * them may transfer its groups, and all agents choose the same one.
  */
 import { hostOf } from "../../../core/hostOf.ts"
-import { ownReplica, replicaKey, type ReplicaName } from "../../../engines/groups/core/replicaHealth.ts"
+import { ownReplica, replicaKey, type ReplicaName } from "../../../engines/groups/core/polledGroups.ts"
 import type { AgentObservation } from "../observe/Observation.ts"
 
 /** An agent that places leaders. */

@@ -2,7 +2,7 @@
  * Decides how often an agent checks the engine in the background. A check may query each group and each agent, so large
  * clusters check less often.
  */
-import { hasProblem } from "../../../engines/groups/core/replicaHealth.ts"
+import { hasProblem } from "../../../engines/groups/core/polledGroups.ts"
 import { confirmMillis } from "../../../runtime/engines/core/checkPace.ts"
 import type { AgentObservation } from "../observe/Observation.ts"
 import type { ClusterView } from "./clusterView.ts"

@@ -5,7 +5,7 @@
 import { Schema } from "effect"
 
 import { EngineProblem } from "../../../engines/EngineSession.ts"
-import { GroupObservation } from "../../../engines/groups/GroupObservation.ts"
+import { GroupObservation } from "../../../engines/groups/Observation.ts"
 import { HandOver } from "../history/LeaderChange.ts"
 
 /** An agent that should be a member and is not. */

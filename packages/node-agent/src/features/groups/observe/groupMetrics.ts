@@ -2,7 +2,7 @@
 import { Effect, Metric } from "effect"
 
 import { countVoters } from "../../../engines/core/survival.ts"
-import { leaderOf, type PolledGroup } from "../../../engines/groups/core/groupView.ts"
+import { leaderOf, type PolledGroup } from "../../../engines/groups/core/polledGroups.ts"
 import type { AgentObservation } from "./Observation.ts"
 
 const engineUp = Metric.gauge("store_engine_up", {

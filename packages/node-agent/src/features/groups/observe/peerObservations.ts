@@ -2,7 +2,7 @@
 import { type CallFailed, type Member, type Membership, PeerCall, type PeerCalls } from "@coterie/membership"
 import { Duration, Effect, Schema } from "effect"
 
-import { ownReplica } from "../../../engines/groups/core/replicaHealth.ts"
+import { ownReplica } from "../../../engines/groups/core/polledGroups.ts"
 import { listTimeout } from "../../../engines/groups/readGroups.ts"
 import { gather } from "../../../peers/gather.ts"
 import type { GoneAgent } from "../core/clusterView.ts"

@@ -3,8 +3,12 @@ import type { ConsensusError, ConsensusGroups } from "@coterie/election"
 import { PeerCall, type PeerCalls } from "@coterie/membership"
 import { Effect, Schema } from "effect"
 
-import type { PolledGroup } from "../../../engines/groups/core/groupView.ts"
-import { failedWith, type ReplicaHealth, replicaKey } from "../../../engines/groups/core/replicaHealth.ts"
+import {
+  failedWith,
+  type PolledGroup,
+  type ReplicaHealth,
+  replicaKey
+} from "../../../engines/groups/core/polledGroups.ts"
 import { engineTimeout, unreachableReplicas } from "../../../engines/groups/readGroups.ts"
 import type { AgentObservation } from "./Observation.ts"
 import { answerTimeout } from "./peerObservations.ts"

@@ -6,7 +6,7 @@ import { Membership } from "@coterie/membership"
 import { Effect } from "effect"
 
 import { EngineUnavailable, NotThere } from "../../../api/problems.ts"
-import type { GroupObservation } from "../../../engines/groups/GroupObservation.ts"
+import type { GroupObservation } from "../../../engines/groups/Observation.ts"
 import { engineTimeout, silence } from "../../../engines/groups/readGroups.ts"
 import type { LeaderReport } from "../../../runtime/election/responses.ts"
 import { Groups } from "../Groups.ts"

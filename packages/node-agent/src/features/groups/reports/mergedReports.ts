@@ -2,7 +2,7 @@
 import type { PlacementDecision } from "@coterie/locality"
 
 import { isQuorumLost } from "../../../engines/core/survival.ts"
-import { type PolledGroup, outranks } from "../../../engines/groups/core/groupView.ts"
+import { outranks, type PolledGroup } from "../../../engines/groups/core/polledGroups.ts"
 import { judgeGroups } from "../../../engines/groups/groupsReading.ts"
 import type { GroupReport, GroupsReport } from "../responses.ts"
 import type { OthersAnswers } from "./peerAnswers.ts"

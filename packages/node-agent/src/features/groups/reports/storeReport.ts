@@ -6,9 +6,13 @@ import { DateTime, Effect, Ref } from "effect"
 import { NotThere } from "../../../api/problems.ts"
 import { countVoters } from "../../../engines/core/survival.ts"
 import { EngineHealth, findingsOf } from "../../../engines/EngineHealth.ts"
-import { type PolledGroup, type PolledReplica, replicaReport } from "../../../engines/groups/core/groupView.ts"
+import {
+  nodesOfReplica,
+  type PolledGroup,
+  type PolledReplica,
+  replicaReport
+} from "../../../engines/groups/core/polledGroups.ts"
 import { Overrides } from "../../drain/Overrides.ts"
-import { nodesOfReplica } from "../core/planNodes.ts"
 import { isBlank } from "../core/watchPace.ts"
 import { Groups } from "../Groups.ts"
 import type { AgentObservation } from "../observe/Observation.ts"

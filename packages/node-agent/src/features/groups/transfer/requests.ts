@@ -7,7 +7,7 @@ import { TargetUnfit, TransferConflict } from "../../../api/problems.ts"
 import { EngineHealth } from "../../../engines/EngineHealth.ts"
 import type { HandOverFailed } from "../../../engines/HandOver.ts"
 import { Overrides } from "../../drain/Overrides.ts"
-import type { Neighbour } from "../core/target.ts"
+import type { Neighbour } from "../core/transferRules.ts"
 
 /** The body of a request for a transfer. `to` is a replica, or the node whose agent is beside it. */
 export interface TransferRequest {

@@ -13,18 +13,19 @@ import { jsonAnswer } from "../../../api/jsonAnswer.ts"
 import { EngineUnavailable, MutationRefused, NotThere, TargetUnfit, TransferConflict } from "../../../api/problems.ts"
 import { groupPhrase } from "../../../core/groupPhrase.ts"
 import { findGroup } from "../../../engines/core/mayLead.ts"
-import type { PolledGroup } from "../../../engines/groups/core/groupView.ts"
+import type { PolledGroup } from "../../../engines/groups/core/polledGroups.ts"
 import { engineTimeout, silence } from "../../../engines/groups/readGroups.ts"
 import { EventLog } from "../../../runtime/events/EventLog.ts"
 import { pinnedReplica, pinOf } from "../../drain/core/pins.ts"
 import { decide } from "../../drain/decide.ts"
 import { Overrides } from "../../drain/Overrides.ts"
-import { findTarget, type Neighbour } from "../core/target.ts"
 import {
   agentOfLeader,
   changeAfter,
   engineRefusals,
+  findTarget,
   isUnheard,
+  type Neighbour,
   routeTransfer,
   type TransferResult
 } from "../core/transferRules.ts"

@@ -3,7 +3,7 @@ import type { GroupStatus } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
 import { Duration, Effect } from "effect"
 
-import type { GroupObservation } from "../../../engines/groups/GroupObservation.ts"
+import type { GroupObservation } from "../../../engines/groups/Observation.ts"
 import { engineTimeout } from "../../../engines/groups/readGroups.ts"
 import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
 import type { ObserverUpdates } from "../../groups/observe/GroupObserver.ts"

@@ -1,8 +1,7 @@
 /** What agents beside a store of three replicas see. */
-import { viewGroups } from "../../../../src/engines/groups/core/groupView.ts"
-import { healthsIn, type Healths, replicaKey } from "../../../../src/engines/groups/core/replicaHealth.ts"
-import type { GroupObservation } from "../../../../src/engines/groups/GroupObservation.ts"
-import type { GoneAgent, ClusterView } from "../../../../src/features/groups/core/clusterView.ts"
+import { type Healths, healthsIn, replicaKey, viewGroups } from "../../../../src/engines/groups/core/polledGroups.ts"
+import type { GroupObservation } from "../../../../src/engines/groups/Observation.ts"
+import type { ClusterView, GoneAgent } from "../../../../src/features/groups/core/clusterView.ts"
 import type { AgentObservation } from "../../../../src/features/groups/observe/Observation.ts"
 
 export const replica = (id: string) => ({ id, address: `${id}.example:4002` })

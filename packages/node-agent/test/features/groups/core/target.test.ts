@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 
-import { findTarget, type Neighbour } from "../../../../src/features/groups/core/target.ts"
-import { blind, replica, observation, situation } from "./observations.ts"
+import { findTarget, type Neighbour } from "../../../../src/features/groups/core/transferRules.ts"
+import { blind, observation, replica, situation } from "./observations.ts"
 
 /** Agents a1 to a3 beside n1 to n3, and a reader n4; n1 leads. */
 const view = (dead: ReadonlyArray<string> = []) => {

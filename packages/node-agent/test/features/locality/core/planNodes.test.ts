@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 
-import { planNodes } from "../../../../src/features/groups/core/planNodes.ts"
+import { planNodes } from "../../../../src/features/locality/core/planNodes.ts"
 
 const member = (id: string, address: string | undefined, zone?: string) => ({ id, address, zone })
 

@@ -4,8 +4,9 @@
  */
 import type { ReplicaCopy, ReplicaGroup } from "@coterie/election"
 
-import type { GroupObservation } from "../GroupObservation.ts"
-import { type Healths, ownReplica, replicaKey, type ReplicaName } from "./replicaHealth.ts"
+import { colocatedMember, type Located } from "../../../core/colocatedMember.ts"
+import type { EngineProblem } from "../../EngineSession.ts"
+import type { GroupObservation } from "../Observation.ts"
 
 /**
  * A replica, with what only a poll knows of it. A poll cannot see a replica fall behind, so one that responds is
@@ -40,6 +41,22 @@ export interface PolledGroup extends ReplicaGroup {
 export const leaderOf = ({ copies, leader }: PolledGroup): PolledReplica | undefined =>
   copies.find(({ canLead, member }) => canLead && member === leader)
 
+/**
+ * The nodes that a replica belongs to, so that a drain of any of them covers it: its own name, and its live agents or
+ * else the member beside it.
+ */
+export const nodesOfReplica = (members: ReadonlyArray<Located>) => {
+  const beside = colocatedMember(members)
+  return ({
+    address,
+    agents,
+    member: id
+  }: Pick<PolledReplica, "address" | "agents" | "member">): ReadonlyArray<string> => [
+    id,
+    ...(agents.length > 0 ? agents : [beside({ id, address })?.id ?? id])
+  ]
+}
+
 /** The replica as `check` and `coterie engine` report it. */
 export const replicaReport = (
   { leader }: PolledGroup,
@@ -54,6 +71,66 @@ export const replicaReport = (
     position,
     lag
   }) as const
+
+/** What one node shows of the groups, and why it does not list them. */
+interface NodeObservation {
+  readonly groups: ReadonlyArray<GroupObservation>
+  readonly trouble?: EngineProblem
+}
+
+/** A replica as the engine names it. */
+export interface ReplicaName {
+  readonly id: string
+  readonly address: string
+}
+
+/** Whether a replica answers, and if not, why. */
+export interface ReplicaHealth {
+  readonly answers: boolean
+  readonly detail?: string
+  readonly isTimeout?: boolean
+}
+
+/** The health of a replica whose request has failed. */
+export const failedWith = ({ detail, kind }: EngineProblem): ReplicaHealth => ({
+  answers: false,
+  detail,
+  isTimeout: kind === "TimedOut"
+})
+
+/** By `replicaKey`; a replica that is not in it may answer or not. */
+export type Healths = ReadonlyMap<string, ReplicaHealth>
+
+/** Groups on the same nodes share their replicas; another engine may use the same ids, at other addresses. */
+export const replicaKey = ({ address, id }: ReplicaName): string => `${id}\0${address}`
+
+/** The replica that made this observation. */
+export const ownReplica = ({
+  nonVoters,
+  self,
+  voters
+}: Pick<GroupObservation, "nonVoters" | "self" | "voters">): ReplicaName | undefined =>
+  [...voters, ...nonVoters].find(({ id }) => id === self)
+
+/** Whether the agent failed to read its engine, or one of its groups. */
+export const hasProblem = ({ groups, trouble }: NodeObservation): boolean =>
+  trouble !== undefined || groups.some((group) => group.trouble !== undefined)
+
+/**
+ * The health of the replicas beside the agents. A replica that shows any group is up. One that rejects the credentials
+ * may be up for others.
+ */
+export const healthsIn = (observations: ReadonlyArray<NodeObservation>): Healths => {
+  const healths = new Map<string, ReplicaHealth>()
+  for (const observation of observations.flatMap(({ groups }) => groups)) {
+    const replica = ownReplica(observation)
+    if (replica === undefined || observation.trouble?.kind === "Unauthorized") continue
+    const key = replicaKey(replica)
+    if (observation.trouble === undefined || observation.awake === true) healths.set(key, { answers: true })
+    else if (!healths.has(key)) healths.set(key, failedWith(observation.trouble))
+  }
+  return healths
+}
 
 interface Reading {
   readonly agent: string
