@@ -19,7 +19,7 @@ const agent = makeAgent(builtInFeatures)
 export type AgentParts = NonNullable<Parameters<typeof agent.layer>[1]> & { readonly config: AgentConfig }
 
 const readServices = Effect.gen(function* () {
-  const { engine, observer } = yield* Groups
+  const { engine, handovers } = yield* Groups
   return {
     config: yield* CurrentConfig,
     membership: yield* Membership,
@@ -29,7 +29,7 @@ const readServices = Effect.gen(function* () {
     election: (yield* AgentElection).election,
     decisions: (yield* Overrides).decisions,
     consensusGroups: engine,
-    store: observer,
+    handovers,
     locality: Option.getOrUndefined(yield* Effect.serviceOption(LeaderLocality)),
     events: yield* EventLog
   }

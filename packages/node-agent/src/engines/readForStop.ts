@@ -10,7 +10,7 @@ import type { EngineReading } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
 import { Effect } from "effect"
 
-import type { SourcedReading } from "./EngineHealth.ts"
+import type { EngineReport } from "./EngineHealth.ts"
 
 /** For this long, a leader of NATS still counts on a replica that it no longer hears from. */
 const peersLagMillis = 3000
@@ -23,7 +23,7 @@ export const lagOf = ({ members }: EngineReading): number =>
   members.some(({ isReachedByPeers }) => isReachedByPeers === true) ? peersLagMillis : 0
 
 /** The lag in ms of an agent's thorough readings. */
-export const lagAtAgent = (engines: ReadonlyArray<SourcedReading>): number => {
+export const lagAtAgent = (engines: ReadonlyArray<EngineReport>): number => {
   const peers = Math.max(0, ...engines.map(({ reading }) => lagOf(reading)))
   return peers === 0 && engines.every(({ isFirstHand }) => isFirstHand === true) ? 0 : keptMillis + peers
 }

@@ -96,7 +96,7 @@ describe("agents that each reach only the engine node beside them", () => {
         findings: isFull && member === "m3" ? [full] : []
       }))
       for (const { problems } of yield* statuses) assert.deepStrictEqual(problems, [])
-      const reports = yield* Context.get(agents[0], EngineHealth).fresh
+      const reports = yield* Context.get(agents[0], EngineHealth).inspect()
       const members = reports.flatMap((report) => report.reading.members)
       assert.deepInclude(members[2], { name: "m3", aliases: ["a3"], zone: "zone-a3" })
       isFull = true
@@ -154,7 +154,7 @@ it.effect("an agent that sees only part of the cluster is degraded, until other 
     const [{ problems, status }] = yield* statuses
     assert.strictEqual(status, "degraded")
     assert.match(problems.join(), /cannot be reached from here/)
-    const [{ diagnosis }] = yield* Context.get(agents[0], EngineHealth).fresh
+    const [{ diagnosis }] = yield* Context.get(agents[0], EngineHealth).inspect()
     assert.strictEqual(diagnosis.verdict, "ok")
     isForwarded = false
     for (const report of yield* statuses) assert.deepStrictEqual(report.problems, [])
@@ -195,7 +195,7 @@ it.effect("a restart sees a short stop of a member that reports no start time", 
     )
     assert.deepStrictEqual(yield* poll, [])
     // The agent beside the member has just seen it run.
-    yield* Context.get(agents[1], EngineHealth).recheck
+    yield* Context.get(agents[1], EngineHealth).inspect({ maxAge: "now" })
     reached = ["m1", "m3"]
     yield* TestClock.adjust("200 millis")
     assert.deepStrictEqual(yield* poll, ["m2"])
@@ -209,7 +209,7 @@ it.effect.each([
   Effect.gen(function* () {
     let seen = { m1: before, m2: names, m3: names }
     const { agents } = yield* startAgents((member) => reading(seen[member]))
-    yield* Context.get(agents[1], EngineHealth).recheck
+    yield* Context.get(agents[1], EngineHealth).inspect({ maxAge: "now" })
     yield* Effect.provideContext(readNodes("thorough"), agents[0])
     seen = { ...seen, m1: after, m2: beside }
     const { nodes } = yield* Effect.provideContext(readNodes("fresh"), agents[0])
@@ -221,7 +221,7 @@ it.effect.each([true, false])("ok-to-stop answers %s just after a member's state
   Effect.gen(function* () {
     let reached = isUp ? ["m1", "m2"] : names
     const { agents } = yield* startAgents(() => reading(reached))
-    yield* Context.get(agents[0], EngineHealth).fresh
+    yield* Context.get(agents[0], EngineHealth).inspect()
     reached = isUp ? names : ["m1", "m2"]
     const asking = yield* okToStopReport({ nodes: ["m2"], hosts: [], zones: [] }).pipe(
       Effect.provideContext(agents[0]),

@@ -191,8 +191,10 @@ export const optionCalls = {
   "membership/transport/http makeHttpSeal 0": makeHttpSeal,
   "membership/transport/udp UdpTransport.layer 0": UdpTransport.layer,
 
-  "node-agent/compose EngineHealth().about 0": (scope) =>
-    withAgent(compose.EngineHealth, (health) => health.about(scope)),
+  "node-agent/compose EngineHealth().inspect 0": (query) =>
+    withAgent(compose.EngineHealth, (health) => health.inspect(query)),
+  "node-agent/compose EngineHealth().poll 0": (freshness) =>
+    withAgent(compose.EngineHealth, (health) => health.poll(freshness)),
   "node-agent/compose EventLog().cursor 0": (selection) => Effect.flatMap(makeEventLog, (log) => log.cursor(selection)),
   "node-agent/compose EventLog().recent 0": (selection) => Effect.flatMap(makeEventLog, (log) => log.recent(selection)),
   "node-agent/compose Health().watchLoop 0": (loop) =>

@@ -1,6 +1,6 @@
 /**
- * One group, as one engine node shows it. Agents exchange it and recordings hold it, so a later version may only add
- * optional fields.
+ * What a poll is made of. A driver's response becomes an observation at once. Agents exchange observations and
+ * recordings hold them, so a later version may only add optional fields.
  */
 import type { GroupStatus } from "@coterie/election"
 import { Schema } from "effect"
@@ -10,7 +10,10 @@ import { EngineProblem } from "../EngineSession.ts"
 /** A replica as the engine names it; some engines give no address. */
 const Replica = Schema.Struct({ id: Schema.String, address: Schema.String })
 
-/** With `trouble`, the other fields are from the last successful read, and empty if there was none. */
+/**
+ * One group, as one engine node shows it. With `trouble`, the other fields are from the last successful read, and empty
+ * if there was none.
+ */
 export const GroupObservation = Schema.Struct({
   group: Schema.String,
   trouble: Schema.optionalKey(EngineProblem),
@@ -48,3 +51,33 @@ export const observeGroup = (
   ...(alarms === undefined ? {} : { alarms }),
   ...(costs === undefined ? {} : { costs })
 })
+
+/** An agent that should be a member and is not. */
+export const RejectedPeer = Schema.Struct({
+  id: Schema.optionalKey(Schema.String),
+  /** The agent that is running at its address, if any. */
+  instead: Schema.optionalKey(Schema.String),
+  /** Why it is not a member, and what to do. */
+  detail: Schema.String
+})
+export type RejectedPeer = typeof RejectedPeer.Type
+
+/** What one agent sees of the engine. */
+export const Observation = Schema.Struct({
+  /** Where peers reach the agent; its host tells which replica it should sit beside. */
+  address: Schema.optionalKey(Schema.String),
+  /** The agent decides where leaders sit, or would with `mode: act`. */
+  placesLeaders: Schema.Boolean,
+  /** Why the engine does not list its groups. */
+  trouble: Schema.optionalKey(EngineProblem),
+  groups: Schema.Array(GroupObservation),
+  /** What `groups` leaves out, as when the driver has reached its limit. */
+  unlisted: Schema.optionalKey(Schema.String),
+  outsiders: Schema.optionalKey(Schema.Array(RejectedPeer))
+})
+
+/** A cached observation: its agent, and when it began, in monotonic ms of this node. */
+export type AgentObservation = typeof Observation.Type & {
+  readonly agent: string
+  readonly seenAtMillis: number
+}

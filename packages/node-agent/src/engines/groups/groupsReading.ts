@@ -7,8 +7,10 @@ import { fewOf } from "@coterie/election/rules"
 
 import { hostOf } from "../../core/hostOf.ts"
 import { sentencesOf } from "../../core/sentencesOf.ts"
+import type { GroupsSeen } from "../core/chooseReadings.ts"
 import { diagnose } from "../core/diagnose.ts"
-import type { PolledGroup, PolledReplica } from "./core/polledGroups.ts"
+import type { ClusterView, PollSource } from "../EngineHealth.ts"
+import { type PolledGroup, type PolledReplica, replicaKey } from "./core/polledGroups.ts"
 
 export const groupsReading = (groups: ReadonlyArray<PolledGroup>): EngineReading => ({
   members: [...replicasById(groups)].map(([name, replicas]) => memberOf(name, replicas)),
@@ -41,7 +43,7 @@ const uncheckedOf = (groups: ReadonlyArray<PolledGroup>): ReadonlyArray<Unchecke
 export const judgeGroups = (groups: ReadonlyArray<PolledGroup>, muted: ReadonlyArray<string>): ReadonlyArray<string> =>
   sentencesOf(diagnose(groupsReading(groups), { muted }).findings).problems
 
-export const replicasById = (groups: ReadonlyArray<PolledGroup>) =>
+const replicasById = (groups: ReadonlyArray<PolledGroup>) =>
   Map.groupBy(
     groups.flatMap(({ copies }) => copies),
     ({ member }) => member
@@ -59,3 +61,39 @@ const memberOf = (name: string, replicas: ReadonlyArray<PolledReplica>): EngineM
 
 const causeOf = ({ detail = "no response", isTimeout }: PolledReplica): MemberSilence =>
   isTimeout === true ? { cause: "timedOut", detail } : silenceOf(detail)
+
+const keysOf = ({ copies }: PolledGroup) => copies.map(({ address, member }) => replicaKey({ id: member, address }))
+
+/** Splits a poll by engine. */
+export const groupsByEngine = (
+  { gone, groups, observations: [own] }: ClusterView,
+  engines: PollSource["engines"]
+): ReadonlyArray<GroupsSeen> => {
+  const listed = new Set(own?.groups.map(({ group }) => group))
+  const ownReplicas = new Set(groups.filter(({ name }) => listed.has(name)).flatMap(keysOf))
+  // An engine node may list only the groups of which it has a replica.
+  const isPlatform = engines.some((engine) => engine.isHosted?.() === true)
+  const isOwn = (group: PolledGroup) =>
+    isPlatform || listed.has(group.name) || keysOf(group).some((key) => ownReplicas.has(key))
+  const byEngine = Map.groupBy(groups, (view) =>
+    isOwn(view) ? engines.find(({ prefix }) => view.name.startsWith(prefix)) : undefined
+  )
+  const agentsOf = (id: string, replicas: ReadonlyArray<PolledReplica>) => [
+    ...new Set(replicas.flatMap(({ agents }) => agents)),
+    ...gone.filter((agent) => agent.replicas.includes(id)).map((agent) => agent.id)
+  ]
+  const failed = own?.groups.filter(({ trouble }) => trouble !== undefined) ?? []
+  const alarms = new Map(own?.groups.map((one) => [one.group, one.alarms]))
+  return [...engines, ...(byEngine.has(undefined) ? [undefined] : [])].map((engine) => {
+    const views = byEngine.get(engine) ?? []
+    return {
+      name: engine?.name ?? "",
+      reading: groupsReading(views),
+      agents: new Map([...replicasById(views)].map(([id, replicas]) => [id, agentsOf(id, replicas)])),
+      alarms,
+      hasFailedHere:
+        engine !== undefined &&
+        (own?.trouble !== undefined || failed.some(({ group }) => group.startsWith(engine.prefix)))
+    }
+  })
+}

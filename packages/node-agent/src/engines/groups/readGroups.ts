@@ -39,7 +39,7 @@ export const readGroups = (
         statuses,
         ([group, status]): Effect.Effect<GroupReading> =>
           status === undefined
-            ? Effect.map(readGroup(groups, group), (read) => ({ group, status: read }))
+            ? Effect.map(Effect.result(readGroup(groups, group)), (read) => ({ group, status: read }))
             : Effect.succeed({ group, status: Result.succeed(status) }),
         { concurrency: engineConcurrency }
       ).pipe(statuses.size > engineConcurrency ? onRunningTime : identity)
@@ -56,14 +56,21 @@ export const unlistedGroups = (groups: ConsensusGroups["Service"]): Effect.Effec
     return record && `discovery skips ${record.path}: ${record.detail}`
   })
 
-const readGroup = (groups: ConsensusGroups["Service"], group: string) =>
+/** Asks the engine node about one group now. */
+export const readGroup = (
+  groups: ConsensusGroups["Service"],
+  group: string
+): Effect.Effect<GroupStatus, EngineProblem> =>
   groups.status(group).pipe(
     Effect.mapError(problemOf),
     Effect.timeoutOrElse({
       duration: engineTimeout,
-      orElse: () => Effect.fail<EngineProblem>({ kind: "TimedOut", detail: silence(group) })
-    }),
-    Effect.result
+      orElse: () =>
+        Effect.fail<EngineProblem>({
+          kind: "TimedOut",
+          detail: `the engine did not report ${groupPhrase(group, "its state")} within ${Duration.format(engineTimeout)}`
+        })
+    })
   )
 
 /**
@@ -87,11 +94,8 @@ export const unreachableReplicas = (
         Effect.map((entries) => new Map(entries))
       )
 
-/** The error for a group that a hung engine did not report. */
-export const silence = (group: string): string =>
-  `the engine did not report ${groupPhrase(group, "its state")} within ${Duration.format(engineTimeout)}`
-
-const problemOf = ({ message, reason }: ConsensusError): EngineProblem => ({
+/** A driver's failure, with the name of its operation. */
+export const problemOf = ({ message, reason }: ConsensusError): EngineProblem => ({
   kind: reason._tag,
   detail: message
 })

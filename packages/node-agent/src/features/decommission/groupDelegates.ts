@@ -81,7 +81,7 @@ export const makeGroupDelegates = Effect.fnUntraced(function* (
 ) {
   const membership = yield* Membership
   const local = yield* localGroups
-  const here = { ...sender, readEngines: (yield* EngineHealth).thorough }
+  const here = { ...sender, readEngines: (yield* EngineHealth).inspect({ isThorough: true }) }
   const listAt = yield* delegate(listCall, (onlyChecks) =>
     isEnabled() || onlyChecks === true ? local.list : Effect.fail(notEnabled)
   )

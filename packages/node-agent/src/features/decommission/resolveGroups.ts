@@ -5,11 +5,11 @@ import { Effect, Result } from "effect"
 
 import { hostIn } from "../../core/agentAddress.ts"
 import { groupPhrase } from "../../core/groupPhrase.ts"
+import { EngineHealth } from "../../engines/EngineHealth.ts"
 import type { PolledGroup } from "../../engines/groups/core/polledGroups.ts"
 import type { Blocker } from "../../engines/MemberRemover.ts"
 import { versionLabel } from "../../peers/memberLabels.ts"
 import type { GroupIntent, Operation, Replacement } from "../drain/intents/Operation.ts"
-import { Groups } from "../groups/Groups.ts"
 import { listedVoters } from "./agentsFacts.ts"
 import { replacementAddress } from "./core/replacementAddress.ts"
 import { agentsWith, type MemberList, type Survey, unreadableRemedy } from "./groupDelegates.ts"
@@ -31,7 +31,7 @@ export const resolveGroups = Effect.fnUntraced(function* (
   survey: Survey
 ) {
   const delegates = (yield* MemberDrivers).groups
-  const { groups: views } = yield* (yield* Groups).observer.fresh
+  const { groups: views } = yield* (yield* EngineHealth).poll({ isThorough: true })
   const voters = yield* listedVoters
   // Any voter may have to go on with the operation. A silent one is like a dead one: `agentBlockers` counts those.
   const unable = [...survey].flatMap(([agent, groups]): ReadonlyArray<Blocker> =>

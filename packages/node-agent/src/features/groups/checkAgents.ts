@@ -3,14 +3,14 @@ import { type EngineReading, type Finding, silenceOf } from "@coterie/election"
 import { applyRules } from "@coterie/election/rules"
 
 import { colocatedMember } from "../../core/colocatedMember.ts"
+import type { ClusterView } from "../../engines/EngineHealth.ts"
 import { hasProblem } from "../../engines/groups/core/polledGroups.ts"
+import type { AgentObservation } from "../../engines/groups/Observation.ts"
 import { type NoLeader, noLeaderRule } from "../../runtime/election/core/leaderless.ts"
 import type { Checked } from "../../runtime/status/core/problemChanges.ts"
 import { agentDown } from "../../runtime/status/core/rules.ts"
 import { agentRules, cannotRead, isRunning, type UnreadEngine } from "./core/agentRules.ts"
-import type { ClusterView } from "./core/clusterView.ts"
 import { doubledIn } from "./core/colocation.ts"
-import type { AgentObservation } from "./observe/Observation.ts"
 
 /** What is known besides the observations. */
 interface AgentContext {

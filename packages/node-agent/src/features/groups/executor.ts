@@ -78,12 +78,12 @@ const inTurn = (detail: string) => new HandOverFailed({ kind: "notNow", reason: 
 /** It keeps no state of its own. */
 export const executor = Effect.gen(function* () {
   const turns = yield* Turns
-  const { observer } = yield* Groups
+  const { handovers } = yield* Groups
 
   const checkAndSend = Effect.fnUntraced(function* <A, E>(handover: Handover<A, E>) {
     const { cause, choosesSuccessor, endingOf, fence = Effect.void, fromTerm, group, send, to } = handover
     yield* checkReading(handover)
-    const end = yield* observer.noteHandOver({
+    const end = yield* handovers.note({
       group,
       ...(to !== undefined && choosesSuccessor !== true && { to }),
       ...(fromTerm !== undefined && { fromTerm }),

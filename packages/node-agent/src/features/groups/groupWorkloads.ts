@@ -7,6 +7,7 @@ import { Effect } from "effect"
 import { NotThere, TargetUnfit } from "../../api/problems.ts"
 import { groupPhrase } from "../../core/groupPhrase.ts"
 import { votersOf } from "../../engines/core/survival.ts"
+import { EngineHealth, recentPoll } from "../../engines/EngineHealth.ts"
 import { leaderOf, nodesOfReplica } from "../../engines/groups/core/polledGroups.ts"
 import { livingAgents } from "../../peers/gather.ts"
 import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
@@ -21,7 +22,8 @@ const byHand =
 
 /** An agent knows only for its own node whether leaders are moved automatically, and whether the engine refuses that. */
 export const groupWorkloads = Effect.gen(function* () {
-  const { observer, placer } = yield* Groups
+  const { placer } = yield* Groups
+  const health = yield* EngineHealth
   const { members, self } = yield* Membership
   const { all: engines } = yield* OpenEngines
   const isPlatform = () => engines.some((engine) => engine.isHosted())
@@ -39,7 +41,7 @@ export const groupWorkloads = Effect.gen(function* () {
     const nodesOf = nodesOfReplica(all)
     const ownPlacer = node === self ? yield* placer : undefined
     const isByHand = ownPlacer?.evacuates === false && !(isPlatform() && (yield* replicasLeave(node, decided)))
-    const view = yield* observer.situation
+    const view = yield* health.poll()
     const led = view.groups.flatMap((group): ReadonlyArray<Workload> => {
       const { name } = group
       const leader = leaderOf(group)
@@ -57,7 +59,7 @@ export const groupWorkloads = Effect.gen(function* () {
     const isAlive = all.some(({ id, state }) => id === node && state === "alive")
     return [...led, ...unreadGroups(view, node, isAlive)]
   })
-  const services = yield* Effect.context<Groups | Membership>()
+  const services = yield* Effect.context<EngineHealth | Groups | Membership>()
   return {
     kind,
     on,
@@ -72,7 +74,7 @@ export const groupWorkloads = Effect.gen(function* () {
 /** The groups whose other voters are all leaving or down. A group of one has nowhere to go anyway. */
 const groupsNeeding = Effect.fnUntraced(function* (node: string, leaving: ReadonlySet<string>) {
   const nodesOf = nodesOfReplica(yield* (yield* Membership).members)
-  const { groups } = yield* (yield* Groups).observer.situation
+  const { groups } = yield* recentPoll
   const names = groups.flatMap((group) => {
     const voters = votersOf(group)
     const able = voters.filter((one) => one.state !== "down" && !nodesOf(one).some((id) => leaving.has(id)))
@@ -88,8 +90,8 @@ const groupsNeeding = Effect.fnUntraced(function* (node: string, leaving: Readon
  * nothing by itself; the agents' placement follows it.
  */
 const checkGroupPin = Effect.fnUntraced(function* (group: string, node: string, { drained }: Decided) {
-  const { observer, placer } = yield* Groups
-  const { groups } = yield* observer.situation
+  const { placer } = yield* Groups
+  const { groups } = yield* recentPoll
   const view = groups.find((known) => known.name === group)
   if (view === undefined) {
     const known =

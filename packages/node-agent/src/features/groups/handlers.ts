@@ -6,6 +6,7 @@ import { Caller } from "../../api/Caller.ts"
 import { jsonAnswer } from "../../api/jsonAnswer.ts"
 import { serve } from "../../api/Routes.ts"
 import { CurrentConfig } from "../../config/CurrentConfig.ts"
+import { EngineHealth, recentPoll } from "../../engines/EngineHealth.ts"
 import { Engines } from "../../engines/Engines.ts"
 import { PeerNetwork } from "../../peers/PeerNetwork.ts"
 import { AgentElection } from "../../runtime/election/AgentElection.ts"
@@ -38,21 +39,22 @@ const mergedMaxAge = Duration.seconds(1)
 
 /** Serves the routes of `api.ts`. */
 export const serveGroups = Effect.gen(function* () {
-  const { locateLeaders, observer, report } = yield* Groups
-  const locate: LocateLeaders = (rows) =>
-    locateLeaders === undefined
-      ? Effect.succeed(rows)
-      : Effect.flatMap(Ref.get(locateLeaders), (current) => current(rows))
+  const { locateLeaders, report } = yield* Groups
+  const locate: LocateLeaders = (rows) => Effect.flatMap(Ref.get(locateLeaders), (current) => current(rows))
   const others = othersAnswers({ schema: GroupsReport, url: "/v1/groups" })
   const { mutedCodes } = yield* Status
   const merge = Effect.map(
-    Effect.all([report, others, observer.situation, mutedCodes], { concurrency: "unbounded" }),
+    Effect.all([report, others, recentPoll, mutedCodes], { concurrency: "unbounded" }),
     ([own, answers, view, muted]) => withDiagnosis(mergeGroups(own, answers), view.groups, muted)
   )
   const { get: ofAllAgents } = yield* makeSteadyCache(
     Effect.provideContext(
       merge,
-      Context.pick(CurrentConfig, Groups, PeerNetwork)(yield* Effect.context<CurrentConfig | Groups | PeerNetwork>())
+      Context.pick(
+        CurrentConfig,
+        EngineHealth,
+        PeerNetwork
+      )(yield* Effect.context<CurrentConfig | EngineHealth | PeerNetwork>())
     ),
     mergedMaxAge
   )
@@ -93,7 +95,7 @@ const transferWithCause = Effect.fnUntraced(function* (to: string) {
     members.some(({ id, isDraining }) => id === to && isDraining)
   const hasElection = (yield* AgentElection).election !== undefined
   if (hasElection && isTargetDraining(yield* whoDrains(isTargetDraining))) return yield* targetIsDraining(to)
-  const end = yield* (yield* Groups).observer.noteHandOver({ to, cause: yield* callersCause })
+  const end = yield* (yield* Groups).handovers.note({ to, cause: yield* callersCause })
   return yield* transferLeader(to).pipe(
     Effect.tap(({ term }) => end({ fromTerm: term })),
     Effect.tapError(() => end(undefined))

@@ -2,7 +2,7 @@
 import { join } from "node:path"
 
 import { ConsensusGroups } from "@coterie/election"
-import { Membership, PeerCalls } from "@coterie/membership"
+import { Membership } from "@coterie/membership"
 import { Context, Effect, Layer, Ref } from "effect"
 
 import type { AgentFailed } from "../../AgentFailed.ts"
@@ -13,11 +13,9 @@ import { withDefaults } from "../../engines/openSession.ts"
 import { type ClusterServices, PeerNetwork } from "../../peers/PeerNetwork.ts"
 import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
 import { readerOf } from "../../runtime/engines/shareReadings.ts"
-import { EventLog } from "../../runtime/events/EventLog.ts"
 import { Status } from "../../runtime/status/Status.ts"
 import { Workloads } from "../drain/Workloads.ts"
 import { skippedRecords } from "./core/discoveryRules.ts"
-import { freshMillis } from "./core/watchPace.ts"
 import { Groups, type LocateLeaders, type ReadReplicaAges, type StoreFields } from "./Groups.ts"
 import { groupWorkloads } from "./groupWorkloads.ts"
 import { serveGroups } from "./handlers.ts"
@@ -25,8 +23,7 @@ import { openHistoryFile } from "./history/historyFile.ts"
 import { makeLeaderHistory } from "./history/LeaderHistory.ts"
 import { recordAgentLeaders } from "./history/recordLeaders.ts"
 import type { LeaderPlacer } from "./LeaderPlacer.ts"
-import { makeGroupObserver } from "./observe/GroupObserver.ts"
-import { findRejectedPeers } from "./observe/rejectedPeers.ts"
+import { makePoll, type Poll } from "./observe/makePoll.ts"
 import type { Primaries } from "./Primaries.ts"
 import { groupProblems } from "./problems.ts"
 import { groupsReport } from "./reports/groupReports.ts"
@@ -38,66 +35,49 @@ export const groupsLayer = (
   config: RuntimeConfig,
   given: Layer.Layer<ConsensusGroups, AgentFailed, ClusterServices> | undefined
 ) =>
-  Layer.effectDiscard(
+  Layer.effectContext(
     Effect.gen(function* () {
-      const { engine, report } = yield* Groups
-      const status = yield* Status
-      yield* status.show(backendStatus, Effect.map(report, backendReport))
-      // Replaces the runtime's source, which knows nothing of the replica beside each agent.
-      yield* status.reportFindings("agents", yield* groupProblems(yield* enginesWithGroups(given && engine)))
-      yield* status.reportFindings("discovery", {
-        read: Effect.map(engine?.skipped ?? Effect.succeed([]), (records) => ({
-          findings: skippedRecords.find(records)
-        }))
+      const engine = given ? Context.get(yield* Layer.build(given), ConsensusGroups) : (yield* OpenEngines).groups
+      const history = yield* makeLeaderHistory(
+        (yield* PeerNetwork).calls,
+        yield* Membership,
+        yield* historyFile(config)
+      )
+      const placerRef = yield* Ref.make<LeaderPlacer | undefined>(undefined)
+      const placer = Ref.get(placerRef)
+      const poll = yield* makePoll({ engine, placer })
+      yield* (yield* EngineHealth).setPoll({ read: poll.read, engines: yield* enginesWithGroups(given && engine) })
+      const groups = Context.make(Groups, {
+        engine,
+        observe: poll.own,
+        handovers: poll.handovers,
+        history,
+        report: Effect.flatMap(poll.ownNow, (own) => groupsReport(own, engine?.engine, placer)),
+        placer,
+        setPlacer: (next) => Effect.andThen(Ref.set(placerRef, next), poll.forget),
+        replicaAges: yield* Ref.make<ReadReplicaAges | undefined>(undefined),
+        primaries: yield* Ref.make<Primaries | undefined>(undefined),
+        locateLeaders: yield* Ref.make<LocateLeaders>(Effect.succeed),
+        storeFields: yield* Ref.make<StoreFields>({})
       })
-      yield* status.logAtStart({ backend: engine?.engine ?? "none" })
-      yield* (yield* Workloads).register(yield* groupWorkloads)
-      yield* recordAgentLeaders
-      yield* serveGroups
+      yield* Effect.provideContext(startGroups(poll), groups)
+      return groups
     })
-  ).pipe(Layer.provideMerge(Layer.effect(Groups, makeGroups(config, given))))
-
-const makeGroups = Effect.fnUntraced(function* (
-  config: RuntimeConfig,
-  given: Layer.Layer<ConsensusGroups, AgentFailed, ClusterServices> | undefined
-) {
-  const membership = yield* Membership
-  const { calls, swim } = yield* PeerNetwork
-  const engine = given ? Context.get(yield* Layer.build(given), ConsensusGroups) : (yield* OpenEngines).groups
-  const history = yield* makeLeaderHistory(calls, membership, yield* historyFile(config))
-  const placerRef = yield* Ref.make<LeaderPlacer | undefined>(undefined)
-  const placer = Ref.get(placerRef)
-  const events = yield* EventLog
-  const { agents } = yield* PeerNetwork
-  const observer = yield* makeGroupObserver({
-    membership,
-    calls,
-    allCalls: yield* PeerCalls,
-    outsiders: Effect.suspend(() => findRejectedPeers({ config: agents.config(), events, membership, swim })),
-    heartbeat: config.membership.interval,
-    groups: engine,
-    placer
-  })
-  const report = observer.noteUserRequest.pipe(
-    Effect.andThen(observer.own(freshMillis)),
-    Effect.flatMap((own) => groupsReport(own, engine?.engine, placer))
   )
-  const setPlacer = (next: LeaderPlacer) => Effect.andThen(Ref.set(placerRef, next), observer.forget)
-  const replicaAges = yield* Ref.make<ReadReplicaAges | undefined>(undefined)
-  const storeFields = yield* Ref.make<StoreFields>({})
-  const primaries = yield* Ref.make<Primaries | undefined>(undefined)
-  return Groups.of({
-    engine,
-    observer,
-    history,
-    report,
-    placer,
-    setPlacer,
-    replicaAges,
-    primaries,
-    locateLeaders: yield* Ref.make<LocateLeaders>(Effect.succeed),
-    storeFields
+
+const startGroups = Effect.fnUntraced(function* (poll: Poll) {
+  const { engine, report } = yield* Groups
+  const status = yield* Status
+  yield* status.show(backendStatus, Effect.map(report, backendReport))
+  // Replaces the runtime's source, which knows nothing of the replica beside each agent.
+  yield* status.reportFindings("agents", yield* groupProblems(poll))
+  yield* status.reportFindings("discovery", {
+    read: Effect.map(engine?.skipped ?? Effect.succeed([]), (records) => ({ findings: skippedRecords.find(records) }))
   })
+  yield* status.logAtStart({ backend: engine?.engine ?? "none" })
+  yield* (yield* Workloads).register(yield* groupWorkloads)
+  yield* recordAgentLeaders
+  yield* serveGroups
 })
 
 /** A driver that was given in code takes the place of the configured engines' readers too. */

@@ -9,6 +9,7 @@ import { listOf } from "../../api/listOf.ts"
 import { serve } from "../../api/Routes.ts"
 import { CurrentConfig } from "../../config/CurrentConfig.ts"
 import { arePeersProven } from "../../config/peerTrust.ts"
+import { polledGroup, recentPoll } from "../../engines/EngineHealth.ts"
 import { leaderOf } from "../../engines/groups/core/polledGroups.ts"
 import { Groups } from "../groups/Groups.ts"
 import { othersAnswers } from "../groups/reports/peerAnswers.ts"
@@ -57,7 +58,7 @@ const mayForward = Effect.gen(function* () {
  */
 const explainedBesideLeader = Effect.fnUntraced(function* (group: string) {
   if (!(yield* mayForward)) return undefined
-  const view = (yield* (yield* Groups).observer.situation).groups.find((known) => known.name === group)
+  const view = yield* polledGroup(group)
   const agents = (view && leaderOf(view)?.agents) ?? []
   const [agent] = agents
   if (agent === undefined || agents.includes((yield* Membership).self)) return undefined
@@ -68,5 +69,5 @@ const explainedBesideLeader = Effect.fnUntraced(function* (group: string) {
 /** Another agent that places leaders, if this one does not. */
 const placingAgent = Effect.gen(function* () {
   if ((yield* ownLocality) !== undefined || !(yield* mayForward)) return undefined
-  return (yield* (yield* Groups).observer.situation).observations.find(({ placesLeaders }) => placesLeaders)?.agent
+  return (yield* recentPoll).observations.find(({ placesLeaders }) => placesLeaders)?.agent
 })

@@ -5,7 +5,7 @@ import { jsonAnswer } from "../../api/jsonAnswer.ts"
 import { NotThere } from "../../api/problems.ts"
 import { serve } from "../../api/Routes.ts"
 import type { Selection } from "../../engines/core/answerStop.ts"
-import { EngineHealth, type SourcedReading } from "../../engines/EngineHealth.ts"
+import { EngineHealth, type EngineReport } from "../../engines/EngineHealth.ts"
 import { lagAtAgent, readForStop } from "../../engines/readForStop.ts"
 import { Overrides } from "../drain/Overrides.ts"
 import { Turns } from "../drain/Turns.ts"
@@ -33,8 +33,8 @@ export const okToStopLayer = Layer.effectDiscard(
  * light one, which refuses a wrong name at once.
  */
 export const okToStopReport = Effect.fnUntraced(function* (selection: Selection) {
-  const preview = Effect.tap(read(selection, "fresh"), (engines) => answer(selection, engines))
-  return yield* answer(selection, yield* readForStop(read(selection, "thorough"), lagAtAgent, preview))
+  const preview = Effect.tap(read(selection, false), (engines) => answer(selection, engines))
+  return yield* answer(selection, yield* readForStop(read(selection, true), lagAtAgent, preview))
 })
 
 /**
@@ -50,13 +50,12 @@ const restarting: Effect.Effect<Pick<Selection, "inTurn" | "mayBeInTurn">> = Eff
   return inTurn === undefined ? { mayBeInTurn: (yield* overrides.value.current).drained } : { inTurn }
 })
 
-const read = ({ hosts, nodes, zones }: Selection, reading: "fresh" | "thorough") => {
+const read = ({ hosts, nodes, zones }: Selection, isThorough: boolean) => {
   const isOfNodes = nodes.length > 0 && hosts.length + zones.length === 0
-  const scope = { nodes: isOfNodes ? nodes : undefined, isThorough: reading === "thorough" }
-  return EngineHealth.use((health) => health.about(scope))
+  return EngineHealth.use((health) => health.inspect({ nodes: isOfNodes ? nodes : undefined, isThorough }))
 }
 
-const answer = Effect.fnUntraced(function* (selection: Selection, engines: ReadonlyArray<SourcedReading>) {
+const answer = Effect.fnUntraced(function* (selection: Selection, engines: ReadonlyArray<EngineReport>) {
   if (engines.length === 0) return yield* new NotThere({ detail: "no agent manages an engine; set backend.kind" })
   const found = yield* answerFor(engines, { ...selection, ...(yield* restarting) })
   if ("mistake" in found) return yield* new SelectionInvalid({ detail: found.mistake })

@@ -73,7 +73,7 @@ export const makeFailovers = Effect.fnUntraced(function* ({ choosesSuccessor = f
  * against the reading of `check`.
  */
 const readGroup = Effect.fnUntraced(function* (health: EngineHealth["Service"], { primary }: PrimaryGroup) {
-  for (const { reading } of yield* health.thorough) {
+  for (const { reading } of yield* health.inspect({ isThorough: true })) {
     const group = reading.groups.find(({ leader, rule }) => rule === "promotion" && leader === primary?.name)
     if (group !== undefined) return { reading, group }
   }

@@ -118,13 +118,13 @@ const makeExplain = Effect.fnUntraced(function* (
  * engine calls a group. `recordedAtMillis` is the monotonic time of the last failover.
  */
 const makeRecorder = Effect.fnUntraced(function* (noun: string) {
-  const { history, observer } = yield* Groups
+  const { handovers, history } = yield* Groups
   const events = yield* EventLog
   let recordedAtMillis = -Infinity
   const record = Effect.fnUntraced(function* (failovers: ReadonlyArray<SeenFailover>) {
     if (failovers.length === 0) return
     recordedAtMillis = yield* monotonicMillis
-    const [known, asked] = yield* Effect.all([history.all, observer.handOvers], { concurrency: 2 })
+    const [known, asked] = yield* Effect.all([history.all, handovers.all], { concurrency: 2 })
     for (const seen of failovers) {
       const change = changeOf(seen, known, asked)
       yield* history.record([change])

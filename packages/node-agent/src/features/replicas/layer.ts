@@ -78,7 +78,7 @@ export const replicasLayer = (config: ReplicasConfig) =>
       const { calls, measureAt, node, nodes, reports, withPortClosed } = yield* startNode(config, settings)
       const { host } = node
       const { locateLeaders } = yield* Groups
-      if (locateLeaders !== undefined) yield* Ref.set(locateLeaders, yield* makeLocateLeaders(nodes, reports, settings))
+      yield* Ref.set(locateLeaders, yield* makeLocateLeaders(nodes, reports, settings))
 
       let state: ReturnType<Latest>
       const coordinator = yield* askCoordinator(
@@ -131,7 +131,7 @@ const startNode = Effect.fnUntraced(function* (config: ReplicasConfig, settings:
   const marks = yield* openMarkStore(join(directory, "marks.json"))
   const cas = yield* openClientCas(join(directory, "client-cas"))
   const measureAt = yield* serveRoundTrips
-  const local = { host, store, ended, marks, cas, engine, observer: (yield* Groups).observer, settings }
+  const local = { host, store, ended, marks, cas, engine, observe: (yield* Groups).observe, settings }
   const calls = yield* serveNode(local)
   const reports = makeLastReports(calls)
   const node = { ...local, inspector: yield* makeInspector(local, calls, reports), executor: yield* executor }

@@ -30,7 +30,7 @@ const attempt = Effect.fnUntraced(function* ({
   title,
   to
 }: typeof HandOverRequest.Type) {
-  const engines = yield* (yield* EngineHealth).thorough
+  const engines = yield* (yield* EngineHealth).inspect({ isThorough: true })
   for (const { name, prefix, session } of (yield* OpenEngines).all) {
     const { handOver } = session()
     const reading = engines.find((engine) => engine.name === name)?.reading

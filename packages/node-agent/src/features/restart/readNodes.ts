@@ -28,13 +28,12 @@ export const readNodes = Effect.fnUntraced(function* (
   wanted: "fresh" | "thorough" | undefined,
   of?: ReadonlyArray<string>
 ) {
-  const { engine, observer } = yield* Groups
+  const { engine } = yield* Groups
   // Asked first, so that the reading shows the outcome of a move that has just ended.
   const move = wanted === "thorough" ? yield* (yield* Turns).obstacle : undefined
   const health = yield* EngineHealth
-  const read: Effect.Effect<ReadonlyArray<NamedReading>> =
-    of === undefined ? health[wanted ?? "fresh"] : health.about({ nodes: of, isThorough: wanted === "thorough" })
-  const [engines, seen] = yield* Effect.all([read, observer.fresh], { concurrency: 2 })
+  const read = health.inspect({ nodes: of, isThorough: wanted === "thorough" })
+  const [engines, seen] = yield* Effect.all([read, health.poll({ isThorough: true })], { concurrency: 2 })
   // Such an engine cannot be given a successor.
   const views = engine?.capabilities.targeted === false ? [] : seen.groups
   const agents = yield* readAgents
@@ -44,7 +43,8 @@ export const readNodes = Effect.fnUntraced(function* (
     Object.assign(node, { transfers: [], agent: agents.find(({ id }) => isCalled(node, id)) })
   )
   // A node without a run id shows its restart only while it is down, which may be shorter than a reading is kept.
-  if (wanted !== undefined && nodes.some(({ answers, runId }) => answers && runId === undefined)) yield* health.forget
+  if (wanted !== undefined && nodes.some(({ answers, runId }) => answers && runId === undefined))
+    yield* health.expectStop
   const facts = wanted && {
     reading,
     routes: yield* routesOf(engines, views),

@@ -59,7 +59,7 @@ const findingsIn = (reports: ReadonlyArray<EngineReport>) =>
 
 /** The field `valkey` of `/v1/store`. */
 export const valkeyReport = Effect.gen(function* () {
-  const [{ pins, table }, reports] = yield* Effect.all([clusterState("survey"), (yield* EngineHealth).fresh], {
+  const [{ pins, table }, reports] = yield* Effect.all([clusterState("survey"), (yield* EngineHealth).inspect()], {
     concurrency: 2
   })
   const { notes, problems } = sentencesOf(findingsIn(reports))
@@ -68,8 +68,8 @@ export const valkeyReport = Effect.gen(function* () {
 
 /** The findings about moves and pins. The metrics follow the same reading. */
 export const slotFindings = Effect.fnUntraced(function* (survey: "survey" | "recentSurvey") {
-  const { fresh, latest } = yield* EngineHealth
-  const [{ pins, table }, reports] = yield* Effect.all([clusterState(survey), survey === "survey" ? fresh : latest], {
+  const inspect = (yield* EngineHealth).inspect({ maxAge: survey === "survey" ? "recent" : "any" })
+  const [{ pins, table }, reports] = yield* Effect.all([clusterState(survey), inspect], {
     concurrency: 2
   })
   const ofCluster = findingsIn(reports)

@@ -32,16 +32,16 @@ export const reportEngineProblems = Effect.fnUntraced(function* (
   const countFindings = makeFindingsMetric()
   const round = Effect.fnUntraced(function* (report: (checked: Checked) => Effect.Effect<boolean>) {
     yield* news.close
-    const reports = yield* health.latest
+    const reports = yield* health.inspect({ maxAge: "any" })
     const state = yield* stateOf(reports)
     const isUnconfirmed = yield* report({ findings: reports.flatMap(byEngine), isHidden: isUnreadIn(reports) })
     yield* countFindings(statusFindings(reports))
     if (isUnconfirmed) return yield* Effect.delay(confirm, confirmMillis(state))
     if (Option.isSome(yield* Effect.timeoutOption(news.await, restMillis(state)))) return reports
-    return yield* state.isUnwell ? health.recheck : atRest
+    return yield* state.isUnwell ? health.inspect({ maxAge: "now" }) : atRest
   })
   yield* (yield* Status).reportFindings("engines", {
-    read: Effect.map(health.fresh, (reports) => ({
+    read: Effect.map(health.inspect(), (reports) => ({
       findings: [...statusFindings(reports), ...reports.flatMap(({ diagnosis }) => diagnosis.muted)],
       unchecked: reports.flatMap(({ reading }) => reading.unchecked)
     })),

@@ -4,6 +4,7 @@ import { Context, Effect, Fiber, Stream } from "effect"
 import { TestClock } from "effect/testing"
 
 import { sentencesOf } from "../../../src/core/sentencesOf.ts"
+import { EngineHealth } from "../../../src/engines/EngineHealth.ts"
 import { Groups } from "../../../src/features/groups/Groups.ts"
 import { groupProblems } from "../../../src/features/groups/problems.ts"
 import { AgentElection } from "../../../src/runtime/election/AgentElection.ts"
@@ -50,7 +51,7 @@ describe("right after a fault", () => {
   it.effect("status names the hung engine, though a kept look says that all is well", () =>
     Effect.gen(function* () {
       const { services, world } = yield* measured
-      yield* Context.getUnsafe(services("far"), Groups).observer.situation
+      yield* Context.getUnsafe(services("far"), EngineHealth).poll()
       yield* world.hang("far")
       const asking = yield* statusReport.pipe(Effect.provideContext(services("far")), Effect.forkChild)
       yield* TestClock.adjust("9 seconds")

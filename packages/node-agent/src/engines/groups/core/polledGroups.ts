@@ -6,7 +6,7 @@ import type { ReplicaCopy, ReplicaGroup } from "@coterie/election"
 
 import { colocatedMember, type Located } from "../../../core/colocatedMember.ts"
 import type { EngineProblem } from "../../EngineSession.ts"
-import type { GroupObservation } from "../Observation.ts"
+import type { AgentObservation, GroupObservation } from "../Observation.ts"
 
 /**
  * A replica, with what only a poll knows of it. A poll cannot see a replica fall behind, so one that responds is
@@ -72,12 +72,6 @@ export const replicaReport = (
     lag
   }) as const
 
-/** What one node shows of the groups, and why it does not list them. */
-interface NodeObservation {
-  readonly groups: ReadonlyArray<GroupObservation>
-  readonly trouble?: EngineProblem
-}
-
 /** A replica as the engine names it. */
 export interface ReplicaName {
   readonly id: string
@@ -113,14 +107,14 @@ export const ownReplica = ({
   [...voters, ...nonVoters].find(({ id }) => id === self)
 
 /** Whether the agent failed to read its engine, or one of its groups. */
-export const hasProblem = ({ groups, trouble }: NodeObservation): boolean =>
+export const hasProblem = ({ groups, trouble }: AgentObservation): boolean =>
   trouble !== undefined || groups.some((group) => group.trouble !== undefined)
 
 /**
  * The health of the replicas beside the agents. A replica that shows any group is up. One that rejects the credentials
  * may be up for others.
  */
-export const healthsIn = (observations: ReadonlyArray<NodeObservation>): Healths => {
+export const healthsIn = (observations: ReadonlyArray<AgentObservation>): Healths => {
   const healths = new Map<string, ReplicaHealth>()
   for (const observation of observations.flatMap(({ groups }) => groups)) {
     const replica = ownReplica(observation)

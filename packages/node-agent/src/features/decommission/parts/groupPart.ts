@@ -24,7 +24,7 @@ export interface GroupOrder {
 
 /** What the agent that takes a step brings to it. */
 export interface Delegate {
-  readonly readEngines: EngineHealth["Service"]["thorough"]
+  readonly readEngines: ReturnType<EngineHealth["Service"]["inspect"]>
   readonly fence: Fence
   readonly executor: Executor
 }

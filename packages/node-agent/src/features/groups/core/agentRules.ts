@@ -2,10 +2,10 @@
 import { listed, type Rule, rule } from "@coterie/election/rules"
 
 import { tlsRemedy } from "../../../core/explainTls.ts"
+import type { GoneAgent } from "../../../engines/EngineHealth.ts"
+import type { RejectedPeer } from "../../../engines/groups/Observation.ts"
 import { noLeaderRule } from "../../../runtime/election/core/leaderless.ts"
 import { about, agentDown } from "../../../runtime/status/core/rules.ts"
-import type { RejectedPeer } from "../observe/Observation.ts"
-import type { GoneAgent } from "./clusterView.ts"
 import type { Doubled } from "./colocation.ts"
 
 /** An agent that cannot read the engine node beside it. */

@@ -3,14 +3,12 @@
  * them may transfer its groups, and all agents choose the same one.
  */
 import { hostOf } from "../../../core/hostOf.ts"
+import type { ClusterView } from "../../../engines/EngineHealth.ts"
 import { ownReplica, replicaKey, type ReplicaName } from "../../../engines/groups/core/polledGroups.ts"
-import type { AgentObservation } from "../observe/Observation.ts"
+import type { AgentObservation } from "../../../engines/groups/Observation.ts"
 
 /** An agent that places leaders. */
-export type ColocatedReplica = Pick<AgentObservation, "agent" | "address">
-
-/** The agents beside each replica, by `replicaKey`. */
-export type Colocations = ReadonlyMap<string, ReadonlyArray<ColocatedReplica>>
+type ColocatedReplica = Pick<AgentObservation, "agent" | "address">
 
 /** A replica that several agents sit beside. */
 export interface Doubled {
@@ -21,14 +19,22 @@ export interface Doubled {
   readonly idle: ReadonlyArray<string>
 }
 
-export const colocationsIn = (observations: ReadonlyArray<AgentObservation>): Colocations =>
-  new Map([...colocatedReplicas(observations)].map(([key, { colocated }]) => [key, colocated]))
+/** Returns a function that says whether this agent, the first of the poll, decides about the replica beside it. */
+export const decidesHere = ({ observations }: ClusterView) => {
+  const [own] = observations
+  const byReplica = colocatedReplicas(observations)
+  return (group: Parameters<typeof ownReplica>[0]): boolean => {
+    const replica = ownReplica(group)
+    if (replica === undefined || own === undefined) return true
+    return decidingAgent(replica, [own, ...(byReplica.get(replicaKey(replica))?.colocated ?? [])]) === own.agent
+  }
+}
 
 /**
  * The agent that decides about the replica, among those beside it: the one of its name, else one on its host, else the
  * smallest id.
  */
-export const decidingAgent = (
+const decidingAgent = (
   replica: ReplicaName,
   colocated: readonly [ColocatedReplica, ...ReadonlyArray<ColocatedReplica>]
 ): string => {
@@ -54,7 +60,8 @@ export const doubledIn = (observations: ReadonlyArray<AgentObservation>): Readon
 
 const colocatedReplicas = (observations: ReadonlyArray<AgentObservation>) => {
   const found = new Map<string, { readonly replica: ReplicaName; readonly colocated: Array<ColocatedReplica> }>()
-  for (const { address, agent, groups, placesLeaders } of observations) {
+  for (const agent of observations) {
+    const { groups, placesLeaders } = agent
     if (!placesLeaders) continue
     // One agent may see many groups of one replica.
     const own = new Map(
@@ -65,7 +72,7 @@ const colocatedReplicas = (observations: ReadonlyArray<AgentObservation>) => {
     )
     for (const [key, replica] of own) {
       const known = found.get(key) ?? { replica, colocated: [] }
-      known.colocated.push({ agent, ...(address === undefined ? {} : { address }) })
+      known.colocated.push(agent)
       found.set(key, known)
     }
   }

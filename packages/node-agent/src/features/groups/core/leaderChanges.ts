@@ -6,8 +6,8 @@ import type { ReplicaGroup } from "@coterie/election"
 import { fewOf } from "@coterie/election/rules"
 
 import { groupPhrase } from "../../../core/groupPhrase.ts"
+import type { AgentObservation } from "../../../engines/groups/Observation.ts"
 import type { HandOver, LeaderCause, LeaderChange } from "../history/LeaderChange.ts"
-import type { AgentObservation } from "../observe/Observation.ts"
 
 /** The last known leader of each group. */
 export type Leaders = ReadonlyMap<string, string>
@@ -27,7 +27,7 @@ export type AgentTransfer = HandOver & { readonly from?: string | undefined }
 export const transfersIn = ({
   groups,
   handOvers = []
-}: Pick<AgentObservation, "groups" | "handOvers">): ReadonlyArray<AgentTransfer> =>
+}: AgentObservation & { readonly handOvers?: ReadonlyArray<HandOver> }): ReadonlyArray<AgentTransfer> =>
   handOvers.map((asked) => ({ ...asked, from: groups.find(({ group }) => group === asked.group)?.self }))
 
 /** The groups whose leader has changed, each with its cause if one of these transfers explains it. */

@@ -1,10 +1,11 @@
 import { listed } from "@coterie/election/rules"
 
 import { groupPhrase } from "../../../core/groupPhrase.ts"
-/** Decides which replica a manual transfer means, which agent carries it out, and how its outcome is reported. */
+import type { ClusterView } from "../../../engines/EngineHealth.ts"
 import { nodesOfReplica, type PolledGroup, type PolledReplica } from "../../../engines/groups/core/polledGroups.ts"
 import type { LeaderCause, LeaderChange } from "../history/LeaderChange.ts"
-import type { ClusterView } from "./clusterView.ts"
+
+/** Decides which replica a manual transfer means, which agent carries it out, and how its outcome is reported. */
 
 export interface Neighbour {
   readonly id: string

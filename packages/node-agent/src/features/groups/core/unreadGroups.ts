@@ -1,7 +1,7 @@
-/** A node counts as empty only if all of its groups were read. */
+import type { ClusterView } from "../../../engines/EngineHealth.ts"
+import type { AgentObservation } from "../../../engines/groups/Observation.ts"
 import type { Workload } from "../../drain/responses.ts"
-import type { AgentObservation } from "../observe/Observation.ts"
-import type { ClusterView } from "./clusterView.ts"
+/** A node counts as empty only if all of its groups were read. */
 
 /**
  * Stands for the groups that the node may lead unseen; empty if there are none. An engine node that is down leads

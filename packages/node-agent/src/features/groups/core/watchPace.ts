@@ -1,11 +1,11 @@
+import type { ClusterView } from "../../../engines/EngineHealth.ts"
 /**
  * Decides how often an agent checks the engine in the background. A check may query each group and each agent, so large
  * clusters check less often.
  */
 import { hasProblem } from "../../../engines/groups/core/polledGroups.ts"
+import type { AgentObservation } from "../../../engines/groups/Observation.ts"
 import { confirmMillis } from "../../../runtime/engines/core/checkPace.ts"
-import type { AgentObservation } from "../observe/Observation.ts"
-import type { ClusterView } from "./clusterView.ts"
 
 /** How old a reading may be for a user's request. */
 export const freshMillis = 1000
@@ -48,12 +48,6 @@ export const backgroundAgeMillis = ({ groups, isReadSingly }: LocalSize): number
 export const readingRestMillis = (size: LocalSize, heartbeatMillis: number): number =>
   Math.max(3 * heartbeatMillis, backgroundAgeMillis(size))
 
-/**
- * How long to cache which agent runs beside which replica. Every transfer needs to know, and finding out reads all
- * groups.
- */
-export const placesKeptMillis = (groups: number): number => groups * restMillisPerGroup
-
 /** The pause after a check. An update ends it once `leastMillis` have passed. */
 export interface Rest {
   readonly leastMillis: number
@@ -86,7 +80,11 @@ const usualRestMillis = (size: ClusterSize): number => Math.max(confirmMillis(si
  * How long the observations of the other agents hold without news. They hold only if each of the `asked` agents
  * answered and promised a hint. `random` is in [0, 1) and keeps the agents from asking again all at once.
  */
-export const keptMillis = (observations: ReadonlyArray<AgentObservation>, asked: number, random: number): number => {
+export const keptMillis = (
+  observations: ReadonlyArray<AgentObservation & { readonly hints?: boolean }>,
+  asked: number,
+  random: number
+): number => {
   if (observations.length !== asked || observations.some(({ hints }) => hints !== true)) return 0
   const groupsRead = observations.reduce((sum, { groups }) => sum + groups.length, 0)
   const millis = Math.max((asked + 1) * keptMillisPerAgent, groupsRead * keptMillisPerGroup)

@@ -3,10 +3,10 @@ import type { Leadership } from "@coterie/election"
 import { Membership } from "@coterie/membership"
 import { Effect, Stream } from "effect"
 
+import type { ClusterView } from "../../../engines/EngineHealth.ts"
 import { isDraining } from "../../../peers/memberLabels.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
 import { EventLog } from "../../../runtime/events/EventLog.ts"
-import type { ClusterView } from "../core/clusterView.ts"
 import { causeOf, lastLeaders, leaderChanges, leaderNews, leadersOf } from "../core/leaderChanges.ts"
 import { Groups } from "../Groups.ts"
 
@@ -14,7 +14,7 @@ import { Groups } from "../Groups.ts"
 export const recordAgentLeaders = Effect.gen(function* () {
   const { election } = yield* AgentElection
   if (election === undefined) return
-  const { history, observer } = yield* Groups
+  const { handovers, history } = yield* Groups
   const membership = yield* Membership
   let from: string | undefined
   let lastTerm: number | undefined
@@ -25,7 +25,7 @@ export const recordAgentLeaders = Effect.gen(function* () {
     if (to === from) return
     const before = (yield* membership.members).find(({ id }) => id === from)
     const cause =
-      causeOf({ to, term, fromTerm }, yield* observer.handOvers) ??
+      causeOf({ to, term, fromTerm }, yield* handovers.all) ??
       (before !== undefined && isDraining(before) ? { kind: "drain" } : undefined)
     yield* history.record([{ ...(from === undefined ? {} : { from }), to, term, ...(cause && { cause }) }])
     from = to
@@ -36,7 +36,7 @@ export const recordAgentLeaders = Effect.gen(function* () {
 /** A function that compares each view with the one before, and records the groups whose leader has changed. */
 export const groupLeaderRecorder = Effect.gen(function* () {
   const events = yield* EventLog
-  const { history, observer } = yield* Groups
+  const { handovers, history } = yield* Groups
   let before = leadersOf([])
   let agentsHeard = 0
   return Effect.fnUntraced(function* ({ groups, observations }: ClusterView) {
@@ -46,7 +46,7 @@ export const groupLeaderRecorder = Effect.gen(function* () {
     agentsHeard = observations.length
     // Causes cost a question to every agent, so they are looked up only for a change.
     const hasChanged = leaderChanges(before, groups, []).length > 0
-    const changes = hasChanged ? leaderChanges(before, groups, yield* observer.handOvers) : []
+    const changes = hasChanged ? leaderChanges(before, groups, yield* handovers.all) : []
     before = leadersOf(groups, before)
     yield* history.record(changes)
     // This agent cannot know the causes of changes that happened while it was down.

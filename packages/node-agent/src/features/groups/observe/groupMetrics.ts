@@ -3,7 +3,7 @@ import { Effect, Metric } from "effect"
 
 import { countVoters } from "../../../engines/core/survival.ts"
 import { leaderOf, type PolledGroup } from "../../../engines/groups/core/polledGroups.ts"
-import type { AgentObservation } from "./Observation.ts"
+import type { AgentObservation } from "../../../engines/groups/Observation.ts"
 
 const engineUp = Metric.gauge("store_engine_up", {
   description: "1 while the engine node beside this agent answers"

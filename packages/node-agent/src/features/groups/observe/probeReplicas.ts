@@ -9,8 +9,8 @@ import {
   type ReplicaHealth,
   replicaKey
 } from "../../../engines/groups/core/polledGroups.ts"
+import type { AgentObservation } from "../../../engines/groups/Observation.ts"
 import { engineTimeout, unreachableReplicas } from "../../../engines/groups/readGroups.ts"
-import type { AgentObservation } from "./Observation.ts"
 import { answerTimeout } from "./peerObservations.ts"
 
 const askedAtOnce = 16

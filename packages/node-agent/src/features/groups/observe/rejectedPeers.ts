@@ -4,9 +4,9 @@ import { Effect } from "effect"
 
 import type { RuntimeConfig } from "../../../config/runtimeConfig.ts"
 import { hostOf } from "../../../core/hostOf.ts"
+import type { RejectedPeer } from "../../../engines/groups/Observation.ts"
 import { AgentEvent } from "../../../runtime/events/AgentEvent.ts"
 import type { EventLog } from "../../../runtime/events/EventLog.ts"
-import type { RejectedPeer } from "./Observation.ts"
 
 /** The sources that reveal rejected peers. */
 export interface Witnesses {

@@ -1,17 +1,16 @@
 /** Builds the API's reports about the groups and their leaders. */
-import { ConsensusError } from "@coterie/election"
 import type { PlacementDecision } from "@coterie/locality"
 import { asOfNow } from "@coterie/locality/internal/core/currentDecision"
 import { Membership } from "@coterie/membership"
-import { Effect } from "effect"
+import { Effect, Result } from "effect"
 
 import { EngineUnavailable, NotThere } from "../../../api/problems.ts"
-import type { GroupObservation } from "../../../engines/groups/Observation.ts"
-import { engineTimeout, silence } from "../../../engines/groups/readGroups.ts"
+import { polledGroup } from "../../../engines/EngineHealth.ts"
+import type { AgentObservation, GroupObservation } from "../../../engines/groups/Observation.ts"
+import { readGroup } from "../../../engines/groups/readGroups.ts"
 import type { LeaderReport } from "../../../runtime/election/responses.ts"
 import { Groups } from "../Groups.ts"
 import type { LeaderPlacer } from "../LeaderPlacer.ts"
-import type { AgentObservation } from "../observe/Observation.ts"
 import type { GroupReport, GroupsReport } from "../responses.ts"
 import { asOfObservations } from "./storeReport.ts"
 
@@ -20,57 +19,22 @@ import { asOfObservations } from "./storeReport.ts"
  * unknown group, and with `EngineUnavailable` if no agent knows.
  */
 export const groupLeaderReport = Effect.fnUntraced(function* (group: string) {
-  return yield* leaderBeside(group).pipe(
-    Effect.catch((failure) =>
-      Effect.filterOrFail(
-        leaderHeard(group),
-        (report) => report !== undefined,
-        () => failure
-      )
-    )
-  )
-})
-
-const leaderHeard = Effect.fnUntraced(function* (group: string) {
-  const situation = yield* (yield* Groups).observer.situation
-  const { leader, term } = situation.groups.find((known) => known.name === group) ?? {}
-  if (leader === undefined) return undefined
-  return {
-    schema: "leader/v1",
-    group,
-    self: (yield* Membership).self,
-    leader,
-    term,
-    isLeader: false
-  } satisfies LeaderReport
-})
-
-const leaderBeside = Effect.fnUntraced(function* (group: string) {
-  const { engine: consensusGroups } = yield* Groups
-  if (consensusGroups === undefined)
+  const head = { schema: "leader/v1", group } as const
+  const { engine } = yield* Groups
+  const status = engine && (yield* Effect.result(readGroup(engine, group)))
+  if (status !== undefined && Result.isSuccess(status)) {
+    const { leader, self, term } = status.success
+    return { ...head, self, leader, term, isLeader: leader === self } satisfies LeaderReport
+  }
+  const { leader, term } = (yield* polledGroup(group)) ?? {}
+  if (leader !== undefined)
+    return { ...head, self: (yield* Membership).self, leader, term, isLeader: false } satisfies LeaderReport
+  if (status === undefined)
     return yield* new NotThere({
       detail: `no agent manages an engine with a group ${group}; coterie groups lists them`
     })
-  const status = yield* consensusGroups.status(group).pipe(
-    Effect.timeoutOrElse({
-      duration: engineTimeout,
-      orElse: () => Effect.fail(silence(group))
-    }),
-    Effect.mapError((error) => {
-      if (error instanceof ConsensusError && error.reason._tag === "UnknownGroup")
-        return new NotThere({ detail: error.message })
-      return new EngineUnavailable({ detail: typeof error === "string" ? error : error.message })
-    })
-  )
-  const { leader, self, term } = status
-  return {
-    schema: "leader/v1",
-    group,
-    self,
-    leader,
-    term,
-    isLeader: leader === self
-  } satisfies LeaderReport
+  const { detail, kind } = status.failure
+  return yield* kind === "UnknownGroup" ? new NotThere({ detail }) : new EngineUnavailable({ detail })
 })
 
 /** Every group of the engine, as this agent has observed it. */

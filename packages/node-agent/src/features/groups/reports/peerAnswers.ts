@@ -6,8 +6,8 @@ import { Caller } from "../../../api/Caller.ts"
 import { askFor } from "../../../api/forward.ts"
 import { CurrentConfig } from "../../../config/CurrentConfig.ts"
 import { arePeersProven } from "../../../config/peerTrust.ts"
+import { recentPoll } from "../../../engines/EngineHealth.ts"
 import { gather } from "../../../peers/gather.ts"
-import { Groups } from "../Groups.ts"
 
 /** What others answered, and why that may not be all. */
 export interface OthersAnswers<A> {
@@ -24,7 +24,7 @@ export const othersAnswers = Effect.fnUntraced(function* <A>(question: {
   const config = yield* CurrentConfig
   const { via } = yield* Caller
   if (via !== undefined) return { answers: [] } satisfies OthersAnswers<A>
-  const others = (yield* (yield* Groups).observer.situation).observations
+  const others = (yield* recentPoll).observations
     .filter(({ agent, groups }) => agent !== config.node.id && groups.length > 0)
     .map(({ agent }) => agent)
   if (others.length === 0) return { answers: [] } satisfies OthersAnswers<A>

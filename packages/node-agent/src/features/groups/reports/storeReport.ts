@@ -12,10 +12,10 @@ import {
   type PolledReplica,
   replicaReport
 } from "../../../engines/groups/core/polledGroups.ts"
+import type { AgentObservation } from "../../../engines/groups/Observation.ts"
 import { Overrides } from "../../drain/Overrides.ts"
 import { isBlank } from "../core/watchPace.ts"
 import { Groups } from "../Groups.ts"
-import type { AgentObservation } from "../observe/Observation.ts"
 import type { HistoryReport, StoreReplica, StoreReport } from "../responses.ts"
 
 /**
@@ -24,11 +24,12 @@ import type { HistoryReport, StoreReplica, StoreReport } from "../responses.ts"
  */
 export const storeReport = Effect.gen(function* () {
   const { members, self } = yield* Membership
-  const { observer, replicaAges, storeFields } = yield* Groups
+  const { replicaAges, storeFields } = yield* Groups
+  const health = yield* EngineHealth
   const [{ groups, observations }, reports, fields] = yield* Effect.all(
     [
-      observer.situation,
-      (yield* EngineHealth).fresh,
+      health.poll({ maxAge: "now" }),
+      health.inspect(),
       Effect.all(yield* Ref.get(storeFields), { concurrency: "unbounded" })
     ],
     { concurrency: "unbounded" }

@@ -8,6 +8,7 @@ import { jsonAnswer } from "../../../api/jsonAnswer.ts"
 import { leaderUnavailable, MutationRefused, NotThere } from "../../../api/problems.ts"
 import { noServer, serverLabel } from "../../../core/labels.ts"
 import { memberCalled } from "../../../engines/core/mayLead.ts"
+import { polledGroup } from "../../../engines/EngineHealth.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
 import { checkReading } from "../executor.ts"
 import { Groups } from "../Groups.ts"
@@ -34,8 +35,7 @@ const hasPrimaries = Effect.gen(function* () {
 
 /** Whether the name can only mean a shard. */
 export const isShard = Effect.fnUntraced(function* (name: string) {
-  if (!(yield* hasPrimaries)) return false
-  return !(yield* (yield* Groups).observer.situation).groups.some((group) => group.name === name)
+  return (yield* hasPrimaries) && (yield* polledGroup(name)) === undefined
 })
 
 /** Answers here if this agent leads, or if the agents elect no leader. */

@@ -32,7 +32,7 @@ export const callersCause = Effect.gen(function* () {
 export const readingFor = Effect.fnUntraced(function* ({ group, isChecked }: TransferRequest) {
   const health = yield* EngineHealth
   const needsReading = isChecked !== true && (yield* Caller).via === undefined
-  return yield* Effect.cached(needsReading ? health.about({ groups: [group], isThorough: true }) : Effect.succeed([]))
+  return yield* Effect.cached(needsReading ? health.inspect({ groups: [group], isThorough: true }) : Effect.succeed([]))
 })
 
 /** The executor's refusal as a response. */

@@ -2,7 +2,7 @@
  * Transfers the leadership of one of the engine's groups. Any agent accepts the request, and the agent beside the
  * leader carries it out.
  */
-import type { ConsensusError, ConsensusGroups, TransferOutcome } from "@coterie/election"
+import type { ConsensusGroups, TransferOutcome } from "@coterie/election"
 import { Membership } from "@coterie/membership"
 import { Data, Effect, Result, Schedule } from "effect"
 import type { HttpServerResponse } from "effect/http"
@@ -13,8 +13,10 @@ import { jsonAnswer } from "../../../api/jsonAnswer.ts"
 import { EngineUnavailable, MutationRefused, NotThere, TargetUnfit, TransferConflict } from "../../../api/problems.ts"
 import { groupPhrase } from "../../../core/groupPhrase.ts"
 import { findGroup } from "../../../engines/core/mayLead.ts"
+import { recentPoll } from "../../../engines/EngineHealth.ts"
+import type { EngineProblem } from "../../../engines/EngineSession.ts"
 import type { PolledGroup } from "../../../engines/groups/core/polledGroups.ts"
-import { engineTimeout, silence } from "../../../engines/groups/readGroups.ts"
+import { problemOf, readGroup } from "../../../engines/groups/readGroups.ts"
 import { EventLog } from "../../../runtime/events/EventLog.ts"
 import { pinnedReplica, pinOf } from "../../drain/core/pins.ts"
 import { decide } from "../../drain/decide.ts"
@@ -76,14 +78,14 @@ const shouldRetry = Effect.fnUntraced(function* (response: HttpServerResponse.Ht
 /** Whether the name is an agent that has not yet reported its replica, as just after a start. */
 const isTargetUnheard = Effect.fnUntraced(function* (name: string) {
   const state = (yield* (yield* Membership).members).find(({ id }) => id === name)?.state
-  return state !== undefined && isUnheard(yield* (yield* Groups).observer.situation, name, state)
+  return state !== undefined && isUnheard(yield* recentPoll, name, state)
 })
 
 /** One attempt, along the route that `routeTransfer` chooses. */
 const transferOnce = Effect.fnUntraced(function* (wanted: Wanted) {
   const { group } = wanted
-  const { engine, observer } = yield* Groups
-  const cluster = yield* observer.situation
+  const { engine } = yield* Groups
+  const cluster = yield* recentPoll
   const view = cluster.groups.find(({ name }) => name === group)
   const to = view === undefined ? wanted.to : yield* targetIn(view, wanted.to)
   const forward =
@@ -93,9 +95,9 @@ const transferOnce = Effect.fnUntraced(function* (wanted: Wanted) {
   const { from, isLedElsewhere, skipsEngine } = routeTransfer(cluster, group, (yield* Membership).self)
   if (engine === undefined || skipsEngine) return yield* forward
   // Read first: a transfer that gets no answer cannot safely be repeated elsewhere.
-  const status = yield* Effect.result(readStatus(engine, group))
+  const status = yield* Effect.result(readGroup(engine, group))
   if (Result.isFailure(status))
-    return yield* isLedElsewhere ? forward : failUnreadable(status.failure, cluster.groups, view)
+    return yield* isLedElsewhere ? forward : failUnreadable(refusal(status.failure), cluster.groups, view)
   return yield* askEngine(engine, { ...wanted, from, fromTerm: status.success.term, to }, view)
 })
 
@@ -126,7 +128,7 @@ const askEngine = Effect.fnUntraced(function* (
   if (failure._tag === "HandOverFailed") return yield* failure
   return failure.reason._tag === "NotLeader" && view !== undefined
     ? yield* forwardToLeader(move, view, failure.reason.leader)
-    : yield* refusal(failure)
+    : yield* refusal(problemOf(failure))
 })
 
 /** Fails with `MutationRefused` if the agents cannot store a pin. */
@@ -148,15 +150,6 @@ const pinLeader = Effect.fnUntraced(function* (group: string, replica: string | 
  * under way. Nothing was changed.
  */
 class NoLeaderYet extends Data.TaggedError("NoLeaderYet")<{ readonly problem: ReturnType<typeof refusal> }> {}
-
-const readStatus = (engine: ConsensusGroups["Service"], group: string) =>
-  engine.status(group).pipe(
-    Effect.mapError(refusal),
-    Effect.timeoutOrElse({
-      duration: engineTimeout,
-      orElse: () => Effect.fail(new EngineUnavailable({ detail: silence(group) }))
-    })
-  )
 
 const noSuchGroup = (groups: ReadonlyArray<PolledGroup>) =>
   new NotThere({
@@ -249,9 +242,9 @@ const foundLeader = (outcome: TransferOutcome): TransferResult => {
   }
 }
 
-const refusal = ({ message: detail, reason: { _tag } }: ConsensusError) => {
-  if (_tag === "UnknownGroup") return new NotThere({ detail })
-  const known = engineRefusals[_tag]
+const refusal = ({ detail, kind: tag }: EngineProblem) => {
+  if (tag === "UnknownGroup") return new NotThere({ detail })
+  const known = engineRefusals[tag]
   if (known === undefined) return new EngineUnavailable({ detail })
   const { kind, reason } = known
   return kind === "conflict" ? new TransferConflict({ detail, reason }) : new TargetUnfit({ detail, reason })

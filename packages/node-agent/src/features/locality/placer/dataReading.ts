@@ -23,11 +23,11 @@ const drainKeepsMillis = (engines: ReadonlyArray<NamedReading>): number => {
 export const makeDataReading = Effect.fnUntraced(function* (stopDeadline: Duration.Duration) {
   const { drainState } = yield* Health
   const health = yield* EngineHealth
-  const thorough = health.about({ nodes: [(yield* Membership).self], isThorough: true })
+  const thorough = health.inspect({ nodes: [(yield* Membership).self], isThorough: true })
   // A node that stops without a handover costs an election, in which any replica may win.
-  const inTime: Effect.Effect<ReadonlyArray<NamedReading>> = Effect.timeoutOrElse(thorough, {
+  const inTime = Effect.timeoutOrElse(thorough, {
     duration: Duration.divideUnsafe(stopDeadline, 5),
-    orElse: () => health.latest
+    orElse: () => health.inspect({ maxAge: "any" })
   })
   const forDrain = yield* makeSteadyCache(inTime, (exit) => drainKeepsMillis(Exit.isSuccess(exit) ? exit.value : []))
   const forPlacement = yield* makeSteadyCache(thorough, placementKeepsMillis)

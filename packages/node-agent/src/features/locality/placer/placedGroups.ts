@@ -11,12 +11,13 @@ import {
   type StepDown,
   type TransferOutcome
 } from "@coterie/election"
-import { Membership, monotonicMillis } from "@coterie/membership"
-import { type Duration, Effect, Schedule } from "effect"
+import { monotonicMillis } from "@coterie/membership"
+import { type Duration, Effect, Function, Schedule } from "effect"
 
+import { EngineHealth } from "../../../engines/EngineHealth.ts"
 import type { HandOverFailed } from "../../../engines/HandOver.ts"
+import { decidesHere } from "../../groups/core/colocation.ts"
 import { checkReading, executor } from "../../groups/executor.ts"
-import { Groups } from "../../groups/Groups.ts"
 import { endingOf } from "../../groups/transfer/recentTransfers.ts"
 import { makeDataReading } from "./dataReading.ts"
 import { makeTransferCause } from "./transferCause.ts"
@@ -86,11 +87,13 @@ export const placedGroups = Effect.fnUntraced(function* (
     })
   }
 
-  const { self } = yield* Membership
-  const { observer } = yield* Groups
+  const health = yield* EngineHealth
+  const decidesIn = Function.memoize(decidesHere)
   /** Where another agent decides, this one sits beside no replica. So it measures nothing, and moves nothing. */
   const asDecided = (status: GroupStatus) =>
-    Effect.map(observer.decidingAgent(status), (decides) => (decides === self ? status : { ...status, self: nowhere }))
+    Effect.map(health.poll({ maxAge: "any" }), (view) =>
+      decidesIn(view)(status) ? status : { ...status, self: nowhere }
+    )
   const allAsDecided = Effect.fnUntraced(function* (statuses: ReadonlyMap<string, GroupStatus | undefined>) {
     const decided = new Map<string, GroupStatus | undefined>()
     for (const [group, status] of statuses) decided.set(group, status && (yield* asDecided(status)))

@@ -22,6 +22,7 @@ import { Context, Duration, Effect, Layer, Stream, Struct } from "effect"
 
 import { colocatedMember } from "../../../core/colocatedMember.ts"
 import { hostOf } from "../../../core/hostOf.ts"
+import { EngineHealth } from "../../../engines/EngineHealth.ts"
 import { nodesOfReplica } from "../../../engines/groups/core/polledGroups.ts"
 import { Health } from "../../../Health.ts"
 import { PeerNetwork } from "../../../peers/PeerNetwork.ts"
@@ -65,7 +66,7 @@ export const placerLayer = (config: LocalityConfig, parts: LocalityParts, engine
         election,
         history: groups.history,
         locality,
-        store: groups.observer
+        poll: (yield* EngineHealth).poll()
       })
       yield* followDrainsAndPauses(locality, config)
       yield* recordTransfers(locality)
@@ -124,12 +125,12 @@ const buildLocality = Effect.fnUntraced(function* (
 const drainedPlaces = Effect.fnUntraced(function* (passedOver: Effect.Effect<ReadonlyArray<string>>) {
   const overrides = yield* Overrides
   const membership = yield* Membership
-  const { observer } = yield* Groups
+  const health = yield* EngineHealth
   return Effect.gen(function* () {
     const drained = [...(yield* overrides.current).drained, ...(yield* passedOver)]
     if (drained.length === 0) return new Set<string>()
     const nodesOf = nodesOfReplica(yield* membership.members)
-    const replicas = (yield* observer.layout).groups.flatMap(({ copies }) => copies)
+    const replicas = (yield* health.poll({ maxAge: "any" })).groups.flatMap(({ copies }) => copies)
     return new Set(
       replicas
         .filter((replica) => nodesOf(replica).some((node) => drained.includes(node)))
@@ -150,7 +151,7 @@ const swimRtt: Layer.Layer<RttProbe, never, Membership | PeerCalls> = Layer.unwr
 /** Writes this agent's transfers into the events and the history. */
 const recordTransfers = Effect.fnUntraced(function* (locality: LeaderLocality["Service"]) {
   const events = yield* EventLog
-  const { history, observer } = yield* Groups
+  const { handovers, history } = yield* Groups
   const record = Effect.fnUntraced(function* (decision: PlacementDecision) {
     const { action, group, leader: from } = decision
     if (action._tag !== "Transfer") return
@@ -158,7 +159,7 @@ const recordTransfers = Effect.fnUntraced(function* (locality: LeaderLocality["S
     yield* events.record(event)
     const next = newLeader(action)
     if (next === undefined) return
-    const cause = causeOf({ group, ...next }, yield* observer.ownHandOvers)
+    const cause = causeOf({ group, ...next }, yield* handovers.own)
     yield* history.record([{ group, ...(from === undefined ? {} : { from }), ...next, ...(cause && { cause }) }])
   })
   yield* Stream.runForEach(locality.decisions, record).pipe(Effect.forkScoped({ startImmediately: true }))

@@ -4,9 +4,9 @@ import { Context, Duration, Effect, Schedule, Schema, Scope, Stream } from "effe
 
 import { eventStream } from "../../../api/eventStream.ts"
 import { CurrentConfig } from "../../../config/CurrentConfig.ts"
+import type { EngineHealth } from "../../../engines/EngineHealth.ts"
 import { Health } from "../../../Health.ts"
 import type { PeerNetwork } from "../../../peers/PeerNetwork.ts"
-import type { Groups } from "../../groups/Groups.ts"
 import { leavesItToOthers } from "../../groups/reports/mergedReports.ts"
 import { othersAnswers } from "../../groups/reports/peerAnswers.ts"
 import { DecisionsReport, ReportedDecision } from "../responses.ts"
@@ -31,7 +31,7 @@ const encode = Schema.encodeEffect(Schema.fromJsonString(ReportedDecision))
 /** Server-sent events: the latest decisions, then each new one, until the client or the agent ends it. */
 export const decisionEvents = Effect.fnUntraced(function* (limit: number) {
   // The stream runs after the handler has returned, so it takes the services along.
-  const services = yield* Effect.context<CurrentConfig | Groups | PeerNetwork>()
+  const services = yield* Effect.context<CurrentConfig | EngineHealth | PeerNetwork>()
   const locality = yield* ownLocality
   const health = yield* Health
   const decisions = Stream.unwrap(

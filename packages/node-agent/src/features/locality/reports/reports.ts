@@ -16,8 +16,9 @@ import { asOf } from "../../../api/responses.ts"
 import { CurrentConfig } from "../../../config/CurrentConfig.ts"
 import { colocatedMember } from "../../../core/colocatedMember.ts"
 import { absentVoters, isQuorumLost } from "../../../engines/core/survival.ts"
+import { recentPoll } from "../../../engines/EngineHealth.ts"
 import { judgeGroups } from "../../../engines/groups/groupsReading.ts"
-import { engineTimeout } from "../../../engines/groups/readGroups.ts"
+import { readGroup } from "../../../engines/groups/readGroups.ts"
 import { Status } from "../../../runtime/status/Status.ts"
 import { Groups } from "../../groups/Groups.ts"
 import type { GroupsReport } from "../../groups/responses.ts"
@@ -50,7 +51,7 @@ export const explainGroupReport = Effect.fnUntraced(function* (group: string) {
     ({ message }) => new NotThere({ detail: message })
   )
   const since = yield* leaderSince(explanation)
-  const seen = (yield* (yield* Groups).observer.situation).groups.filter((view) => view.name === group)
+  const seen = (yield* recentPoll).groups.filter((view) => view.name === group)
   const stopped = seen.find(isQuorumLost)
   return {
     schema: "explain-group/v1",
@@ -80,9 +81,9 @@ const explainLostQuorum = (group: ReplicaGroup): string => {
 
 /** Returns the current leader if it differs from the one in the explanation, and the engine responds. */
 const leaderSince = Effect.fnUntraced(function* (explanation: GroupExplanation) {
-  const { engine: consensusGroups } = yield* Groups
-  if (consensusGroups === undefined) return undefined
-  const now = yield* Effect.option(Effect.timeout(consensusGroups.status(explanation.group), engineTimeout))
+  const { engine } = yield* Groups
+  if (engine === undefined) return undefined
+  const now = yield* Effect.option(readGroup(engine, explanation.group))
   return Option.isNone(now) || now.value.leader === explanation.leader
     ? undefined
     : { leader: now.value.leader, term: now.value.term }
@@ -114,7 +115,7 @@ export const localityPlanReport = Effect.fnUntraced(function* (
 ) {
   const locality = yield* runningLocality
   const nodes = planNodes(yield* knownMembers, replicasIn(groups))
-  const seen = (yield* (yield* Groups).observer.situation).groups
+  const seen = (yield* recentPoll).groups
   const plan = yield* Effect.mapError(
     currentPlans(locality, { assumptions, nodes }, seen),
     ({ at, expected, message, part, text }) => new AssumptionUnreadable({ detail: message, text, part, at, expected })

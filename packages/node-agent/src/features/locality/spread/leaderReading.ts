@@ -2,7 +2,7 @@
 import type { LeaderReading } from "@coterie/rebalancer"
 
 import { votersOf } from "../../../engines/core/survival.ts"
-import type { ClusterView } from "../../groups/core/clusterView.ts"
+import type { ClusterView } from "../../../engines/EngineHealth.ts"
 
 /** The log position of each group's leader at the last reading. */
 export type LogEnds = ReadonlyMap<string, { readonly applied: number; readonly atMillis: number }>

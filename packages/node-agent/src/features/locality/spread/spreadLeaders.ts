@@ -6,14 +6,13 @@ import { askLeader, campaign, Election } from "@coterie/election"
 import { onAnyLeader } from "@coterie/election/internal/preferWorkers"
 import type { LeaderLocality } from "@coterie/locality"
 import { monotonicMillis, PeerCall, type PeerCalls } from "@coterie/membership"
-import { type Overrides, makeLeaderPlanner } from "@coterie/rebalancer"
+import { makeLeaderPlanner, type Overrides } from "@coterie/rebalancer"
 import { Duration, Effect, Schedule, Schema, ScopedRef, Stream } from "effect"
 
+import type { ClusterView } from "../../../engines/EngineHealth.ts"
 import { onReload } from "../../../runtime/reload/Reloader.ts"
 import { pinnedLeaders } from "../../drain/core/pins.ts"
-import type { ClusterView } from "../../groups/core/clusterView.ts"
 import type { LeaderHistory } from "../../groups/history/LeaderHistory.ts"
-import type { GroupObserver } from "../../groups/observe/GroupObserver.ts"
 import type { LocalityConfig } from "../config.ts"
 import { leaderReading, type LogEnds } from "./leaderReading.ts"
 import { makeWantedLeaders, type WantedLeaders } from "./wantedLeaders.ts"
@@ -26,7 +25,7 @@ export interface Surroundings {
   readonly election: Election["Service"] | undefined
   readonly history: LeaderHistory
   readonly locality: LeaderLocality["Service"] | undefined
-  readonly store: GroupObserver
+  readonly poll: Effect.Effect<ClusterView>
 }
 
 /** Time between two plans, and between two questions for the plan. */
@@ -134,7 +133,7 @@ const versionsOf = (decisions: Surroundings["decisions"]) =>
  * cannot be read.
  */
 const makePlans = (
-  { decisions, history, store }: Surroundings,
+  { decisions, history, poll }: Surroundings,
   locality: LeaderLocality["Service"],
   maxDetour: number,
   publish: (plan: typeof Plan.Type) => void
@@ -149,7 +148,7 @@ const makePlans = (
       const decided = yield* decisions?.read ?? Effect.undefined
       if (decided !== undefined && decided.paused !== null) return
       const drained = new Set(decided?.drained)
-      const situation = yield* store.situation
+      const situation = yield* poll
       const kept = pinnedLeaders(
         decided?.pins ?? [],
         situation.groups.map(({ name }) => name)

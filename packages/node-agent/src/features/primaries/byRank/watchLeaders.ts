@@ -48,7 +48,7 @@ export const watchLeaders = Effect.fnUntraced(function* (name: string, { record,
       if (to !== undefined) yield* record([{ group: group.name, from: before.leader, to, term, fromTerm: before.term }])
     }
   })
-  const follow = Effect.flatMap(health.latest, (reports) =>
+  const follow = Effect.flatMap(health.inspect({ maxAge: "any" }), (reports) =>
     Effect.forEach(reports, (report) => (report.name === name ? learn(report.reading) : Effect.void))
   )
   yield* Effect.forkScoped(Effect.repeat(follow, Schedule.spaced("1 second")))
@@ -68,7 +68,7 @@ export const watchLeaders = Effect.fnUntraced(function* (name: string, { record,
     /** Asks all members now, as `check` would. */
     fresh,
     /** Makes the history and the status show a change at once. */
-    refresh: Effect.andThen(health.recheck, follow),
+    refresh: Effect.andThen(health.inspect({ maxAge: "now" }), follow),
     latest: () => latest,
     /** Since when the replica has been in sync without a restart, in monotonic ms. */
     currentSince: (member: string) => currentSince.get(runOf(member)) ?? Infinity

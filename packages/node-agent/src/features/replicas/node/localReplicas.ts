@@ -4,7 +4,7 @@ import { Deferred, Duration, Effect, Latch, Random, Result, type Scope, Semaphor
 
 import type { ReplicaFailure } from "../../../hosting/replicaFailure.ts"
 import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
-import type { ObserverUpdates } from "../../groups/observe/GroupObserver.ts"
+import type { Groups } from "../../groups/Groups.ts"
 import type { Settings } from "../config.ts"
 import { isBarred } from "../model/core/lifecycle/mayServe.ts"
 import { isSame, keyOf, type Named } from "../model/core/Named.ts"
@@ -30,7 +30,7 @@ export interface LocalNode {
   readonly marks: MarkStore
   readonly cas: ClientCas
   readonly engine: OpenEngine
-  readonly observer: Pick<ObserverUpdates, "own">
+  readonly observe: Groups["Service"]["observe"]
   readonly settings: Settings
 }
 

@@ -1,37 +1,32 @@
 /** Asks each local replica about its group, without calling another node. */
-import type { GroupStatus } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
-import { Duration, Effect } from "effect"
+import { Duration, Effect, Option } from "effect"
 
-import type { GroupObservation } from "../../../engines/groups/Observation.ts"
-import { engineTimeout } from "../../../engines/groups/readGroups.ts"
+import { type GroupObservation, observeGroup } from "../../../engines/groups/Observation.ts"
+import { readGroup } from "../../../engines/groups/readGroups.ts"
 import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
-import type { ObserverUpdates } from "../../groups/observe/GroupObserver.ts"
+import type { Groups } from "../../groups/Groups.ts"
 import type { Settings } from "../config.ts"
 import type { LocalView } from "../model/nodeCalls.ts"
 import type { Listed } from "./checkedHost.ts"
 
 interface ViewInputs {
   readonly engine: OpenEngine
-  readonly observer: Pick<ObserverUpdates, "own">
+  readonly observe: Groups["Service"]["observe"]
   readonly settings: Settings
 }
 
-type Seen = GroupObservation | GroupStatus
-
 /** The views change only when the caller asks for that, so that it can keep the store in step with them. */
-export const makeViews = ({ engine, observer, settings }: ViewInputs) => {
-  const views = new Map<string, { readonly atMillis: number; readonly seen: Seen | undefined }>()
-  const note = (group: string, atMillis: number, seen: Seen | undefined) => {
+export const makeViews = ({ engine, observe, settings }: ViewInputs) => {
+  const views = new Map<string, { readonly atMillis: number; readonly seen: GroupObservation | undefined }>()
+  const note = (group: string, atMillis: number, seen: GroupObservation | undefined) => {
     if ((views.get(group)?.atMillis ?? -Infinity) <= atMillis) views.set(group, { atMillis, seen })
   }
   const read = Effect.fnUntraced(function* (group: string) {
     const atMillis = yield* monotonicMillis
-    const status = yield* (engine.session().groups?.status(group) ?? Effect.undefined).pipe(
-      Effect.timeout(engineTimeout),
-      Effect.orElseSucceed(() => undefined)
-    )
-    note(group, atMillis, status)
+    const { groups } = engine.session()
+    const status = groups && Option.getOrUndefined(yield* Effect.option(readGroup(groups, group)))
+    note(group, atMillis, status && observeGroup(status, undefined))
   })
   return {
     /** Reads one group now. */
@@ -43,7 +38,7 @@ export const makeViews = ({ engine, observer, settings }: ViewInputs) => {
     follow: Effect.fnUntraced(function* (replicas: Listed) {
       const unseen = new Set(replicas.filter(({ isRunning }) => isRunning).map(({ group }) => group))
       for (const group of views.keys()) if (!unseen.has(group)) views.delete(group)
-      const { groups, seenAtMillis } = yield* observer.own(Duration.toMillis(settings().interval) / 2)
+      const { groups, seenAtMillis } = yield* observe(Duration.toMillis(settings().interval) / 2)
       for (const seen of groups)
         if (seen.trouble === undefined && unseen.delete(seen.group)) note(seen.group, seenAtMillis, seen)
       yield* Effect.forEach(unseen, read, { concurrency: 16, discard: true })
@@ -56,7 +51,7 @@ export const makeViews = ({ engine, observer, settings }: ViewInputs) => {
   }
 }
 
-const viewOf = ({ leader, nonVoters, term = 0, voters }: Seen): LocalView => ({
+const viewOf = ({ leader, nonVoters, term = 0, voters }: GroupObservation): LocalView => ({
   leader,
   term,
   voters: voters.map(({ id }) => id),

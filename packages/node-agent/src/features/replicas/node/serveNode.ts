@@ -173,7 +173,7 @@ const lastEntryOf = (named: Named, node: LocalNode, local: LocalReplicas) =>
  * function that gives the outages of the last background check. A report must not wait for the first one.
  */
 const followOutages = Effect.fnUntraced(function* ({ afterEachPoll }: LocalReplicas) {
-  const { latest } = yield* EngineHealth
+  const latest = (yield* EngineHealth).inspect({ maxAge: "any" })
   let outages: ReturnType<typeof outagesIn> = []
   yield* afterEachPoll(
     Effect.map(latest, (reports) => (outages = reports.flatMap(({ reading }) => outagesIn(reading))))

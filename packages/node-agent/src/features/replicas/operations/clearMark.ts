@@ -35,7 +35,7 @@ export const clearMark = Effect.fnUntraced(function* (request: ClearRequest, { t
   const change = { group, id: idOf(status), replica: name, isDone: dryRun !== true, sentences }
   if (dryRun === true) return change
   // The replica may have restarted since it was marked.
-  const [engine] = yield* (yield* EngineHealth).about({ groups: [group] })
+  const [engine] = yield* (yield* EngineHealth).inspect({ groups: [group] })
   const runId = runIdOf(mark, engine?.reading) ?? mark.runId
   // Otherwise the difference that a cleared mark has explained would become a finding at once.
   for (const kind of markKinds)

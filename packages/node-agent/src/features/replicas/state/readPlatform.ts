@@ -8,7 +8,7 @@ import { Membership, PeerCall, PeerCalls } from "@coterie/membership"
 import { nodeOfReplica } from "@coterie/rebalancer/replicas"
 import { Array as Arr, Effect, flow, Schema } from "effect"
 
-import { EngineHealth, type ReadingScope } from "../../../engines/EngineHealth.ts"
+import { EngineHealth, type ReadingQuery } from "../../../engines/EngineHealth.ts"
 import { gather, livingAgents } from "../../../peers/gather.ts"
 import { versionLabel } from "../../../peers/memberLabels.ts"
 import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
@@ -71,7 +71,7 @@ export const readPlatform = Effect.fnUntraced(function* (
   yield* inspectCall.serve(calls, here)
 
   const ask: Ask = (reader, request) => (reader === self ? here(request) : inspectCall.call(calls, reader, request))
-  const readAll = Effect.fnUntraced(function* (scope: ReadingScope) {
+  const readAll = Effect.fnUntraced(function* (scope: ReadingQuery) {
     const all = yield* members
     const isThorough = scope.isThorough === true
     const { answers } = yield* gather(livingAgents(all), (node) =>

@@ -84,7 +84,7 @@ export const serveTenants = Effect.fnUntraced(function* (node: LocalNode, report
       }
     }),
     detailsOf: Effect.fnUntraced(function* ({ clientCa, group, profile = "default" }: GroupRecord) {
-      const [{ facts }, readings] = yield* Effect.all([askAll(group, profile), health.about({ groups: [group] })], {
+      const [{ facts }, readings] = yield* Effect.all([askAll(group, profile), health.inspect({ groups: [group] })], {
         concurrency: 2
       })
       const pem = clientCa === undefined ? undefined : yield* Effect.orElseSucceed(cas.textOf(clientCa), () => "")

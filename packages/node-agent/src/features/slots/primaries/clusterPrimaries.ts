@@ -72,7 +72,7 @@ const readingOf = (parts: Parts, shards: ReadonlyArray<ShardRoles>): PrimariesRe
     },
     wanted: Effect.sync(() => placePrimaries(shards, preferredZone).map(wantedOf)),
     explain: (pending) =>
-      Effect.map(health.latest, (reports) => {
+      Effect.map(health.inspect({ maxAge: "any" }), (reports) => {
         const explain = shardExplainer(shards, preferredZone, pending, findingsOf(reports))
         return new Map(shards.map((shard) => [shard.name, explain(shard)]))
       })

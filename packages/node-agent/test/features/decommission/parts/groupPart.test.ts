@@ -27,7 +27,7 @@ const delegateAt = (leadership) => {
     readEngines: Effect.succeed([]),
     executor: executor.pipe(
       Effect.provideService(Turns, { guard: (_, work) => work }),
-      Effect.provideService(Groups, { observer: { noteHandOver } }),
+      Effect.provideService(Groups, { handovers: { note: noteHandOver } }),
       Effect.runSync
     )
   }

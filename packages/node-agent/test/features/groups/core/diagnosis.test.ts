@@ -3,11 +3,11 @@ import { assert, describe, it } from "@effect/vitest"
 
 import { sentencesOf } from "../../../../src/core/sentencesOf.ts"
 import { diagnose } from "../../../../src/engines/core/diagnose.ts"
+import type { ClusterView } from "../../../../src/engines/EngineHealth.ts"
 import { groupsReading } from "../../../../src/engines/groups/groupsReading.ts"
 import { checkAgents } from "../../../../src/features/groups/checkAgents.ts"
-import type { ClusterView } from "../../../../src/features/groups/core/clusterView.ts"
 import type { NoLeader } from "../../../../src/runtime/election/core/leaderless.ts"
-import { blind, gone, replica, observation, situation } from "./observations.ts"
+import { blind, gone, observation, replica, situation } from "./observations.ts"
 
 const all = [observation("n1"), observation("n2"), observation("n3")]
 const leaderless = (agent: string) => ({

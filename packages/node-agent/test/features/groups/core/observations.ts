@@ -1,8 +1,7 @@
+import type { ClusterView, GoneAgent } from "../../../../src/engines/EngineHealth.ts"
 /** What agents beside a store of three replicas see. */
 import { type Healths, healthsIn, replicaKey, viewGroups } from "../../../../src/engines/groups/core/polledGroups.ts"
-import type { GroupObservation } from "../../../../src/engines/groups/Observation.ts"
-import type { ClusterView, GoneAgent } from "../../../../src/features/groups/core/clusterView.ts"
-import type { AgentObservation } from "../../../../src/features/groups/observe/Observation.ts"
+import type { AgentObservation, GroupObservation } from "../../../../src/engines/groups/Observation.ts"
 
 export const replica = (id: string) => ({ id, address: `${id}.example:4002` })
 

@@ -33,13 +33,13 @@ describe("right after handovers", () => {
       yield* (agentAt("far").locality ?? assert.fail()).setStance("paused")
       yield* looks(3)
       yield* run(["leader", "db", "--transfer", "n1"])
-      const { locality, store } = agentAt("n1")
+      const { handovers, locality } = agentAt("n1")
       assert(locality !== undefined)
       yield* locality.setStance("draining")
       yield* locality.evaluateNow
       const { leader, term } = yield* world.leadership("db")
       const now = [{ name: "db", leader, term }]
-      const changes = leaderChanges(new Map([["db", "far"]]), now, yield* store.handOvers)
+      const changes = leaderChanges(new Map([["db", "far"]]), now, yield* handovers.all)
       assert.deepStrictEqual(
         changes.map(({ from, to }) => `${from}>${to}`),
         ["far>n1", "n1>n2"]

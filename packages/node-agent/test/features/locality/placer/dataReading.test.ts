@@ -10,7 +10,9 @@ import { Health } from "../../../../src/Health.ts"
 const readerWith = ({ state = "Serving", thorough }) =>
   Effect.provideContext(
     Effect.map(makeDataReading(Duration.seconds(25)), ({ recent }) => recent),
-    Context.make(EngineHealth, { about: () => thorough, latest: Effect.succeed([]) } as never).pipe(
+    Context.make(EngineHealth, {
+      inspect: ({ isThorough }) => (isThorough ? thorough : Effect.succeed([]))
+    } as never).pipe(
       Context.add(Membership, { self: "n1" } as never),
       Context.add(Health, { drainState: Effect.succeed({ _tag: state }) } as never)
     )

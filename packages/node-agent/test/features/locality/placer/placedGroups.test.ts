@@ -24,10 +24,10 @@ const moveAfter = Effect.fnUntraced(function* (
   const { groups, passedOver } = yield* Effect.provideContext(
     placedGroups({ transferLeadership: moved, stepDown: moved }, Duration.seconds(25)),
     Context.make(Turns, { guard } as never).pipe(
-      Context.add(Groups, { observer: { noteHandOver: () => Effect.succeed(() => Effect.void) } }),
+      Context.add(Groups, { handovers: { note: () => Effect.succeed(() => Effect.void) } }),
       Context.add(Overrides, { current: Effect.succeed(nothingDecided) }),
       Context.add(Health, { drainState: Effect.succeed({ _tag: state }) }),
-      Context.add(EngineHealth, { about: () => Effect.succeed([]) }),
+      Context.add(EngineHealth, { inspect: () => Effect.succeed([]) }),
       Context.add(Membership, { self: "n1" })
     )
   )

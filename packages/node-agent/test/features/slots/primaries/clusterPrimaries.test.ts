@@ -31,7 +31,7 @@ const open = Effect.fnUntraced(function* (obstacle?: string) {
     Effect.provideService(Slots, slots),
     Effect.provideService(Membership, { self: "n1", members: Effect.succeed([]) }),
     Effect.provideService(PeerNetwork, { calls: { answer: () => Effect.void } }),
-    Effect.provideService(EngineHealth, { latest: Effect.succeed([]) })
+    Effect.provideService(EngineHealth, { inspect: () => Effect.succeed([]) })
   )
   return { primaries, promoted }
 })

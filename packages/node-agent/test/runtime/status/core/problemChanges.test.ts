@@ -2,9 +2,9 @@ import { assert, describe, it } from "@effect/vitest"
 
 import { sentenceOf } from "../../../../src/core/sentencesOf.ts"
 import { diagnose } from "../../../../src/engines/core/diagnose.ts"
+import type { ClusterView } from "../../../../src/engines/EngineHealth.ts"
 import { groupsReading } from "../../../../src/engines/groups/groupsReading.ts"
 import { checkAgents } from "../../../../src/features/groups/checkAgents.ts"
-import type { ClusterView } from "../../../../src/features/groups/core/clusterView.ts"
 import { applyCheck, inherit, noInheritance, noProblems } from "../../../../src/runtime/status/core/problemChanges.ts"
 import { blind, gone, observation, situation } from "../../../features/groups/core/observations.ts"
 

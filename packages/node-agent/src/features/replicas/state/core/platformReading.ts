@@ -6,7 +6,7 @@ import type { EngineMember, EngineReading, Finding, Unchecked } from "@coterie/e
 import { driverIdOf, fewOf } from "@coterie/election/rules"
 import { nodeOfReplica } from "@coterie/rebalancer/replicas"
 
-import type { ReadingScope } from "../../../../engines/EngineHealth.ts"
+import type { ReadingQuery } from "../../../../engines/EngineHealth.ts"
 import { isSuspended } from "../../model/core/groupSettings.ts"
 import { isBarred } from "../../model/core/lifecycle/mayServe.ts"
 import { isWithdrawn, votersKnownTo } from "../../model/core/lifecycle/ReplicaState.ts"
@@ -81,7 +81,7 @@ const rankOf = ({ follows, name, view }: GroupReport["replicas"][number]): numbe
 /** A word that is neither a node nor a replica may be a host or an address, which any group may use. */
 export const groupsIn = (
   all: ReadonlyArray<ReportedGroup>,
-  { groups, nodes }: ReadingScope,
+  { groups, nodes }: ReadingQuery,
   known: ReadonlySet<string>
 ) => {
   if (groups !== undefined) return all.filter(({ group }) => groups.includes(group))
