@@ -135,7 +135,7 @@ const nearlyJsonContainers = {
   OptionFromNullOr: (a) => [Schema.OptionFromNullOr(a.schema), containers.Option(a)[1]]
 }
 
-/** Schemas whose JSON form loses nothing, and their neighbours whose form does. */
+/** Schemas of values that their JSON form is easily mistaken for. */
 export const nearlyJsonSchemaAndValue = fc
   .oneof(...[1, 2, 3].map((depth) => types(depth, nearlyJsonLeaves, nearlyJsonContainers)))
   .chain(withValue)

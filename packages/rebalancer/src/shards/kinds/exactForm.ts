@@ -12,7 +12,8 @@
  * Applying `changes` gives the _plain_ form, in which only the instances are replaced, each as its own schema says.
  * `instances` says where they were. Both go by field names, so the two ends may have different versions of the schema.
  *
- * Usually the plain form is the JSON form. Then there are no changes, and the message is encoded only once.
+ * Usually the plain form is the JSON form. Then there are no changes, and the message is encoded only once. `instances`
+ * must travel even then, because the receiver's version of the schema may also allow a string at `at`.
  */
 import { types } from "node:util"
 import { serialize } from "node:v8"

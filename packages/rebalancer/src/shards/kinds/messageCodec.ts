@@ -3,8 +3,7 @@
  *
  * A value travels in its schema's encoded form, so a `Date` or a `bigint` arrives as such at a process that has no
  * schema. But an `Option` or a `Duration` is an instance of a class in that form too, and would not survive the copy.
- * Such a value travels in the schema's JSON form, with notes (`exactForm.ts`) unless that is lossless
- * (`losslessJson.ts`).
+ * `exactForm.ts` says how a value that contains one travels.
  */
 import { Exit, Predicate, Result, Schema, SchemaAST, SchemaIssue } from "effect"
 
@@ -13,7 +12,6 @@ import { describeThrown, isJson } from "../calls/values.ts"
 import { compileSchema } from "./compileSchema.ts"
 import { fieldInEmptyPart, hasEmptyPart } from "./emptySchemas.ts"
 import { annotate, CannotTravel, restore } from "./exactForm.ts"
-import { hasLosslessInstances, lacksOnlyInstances } from "./losslessJson.ts"
 
 /** The type of a message that no schema checks. */
 export interface Unchecked<A> {
@@ -46,29 +44,23 @@ export const messageCodec = (
   if (type === undefined || !("ast" in type)) return unchanged
   const json = Schema.toCodecJson(type)
   const encodedAst = SchemaAST.toEncoded(type.ast)
-  const isLossless = hasLosslessInstances(type.ast)
   const encode = compileSchema(SchemaAST.flip(type.ast), options)
   const decode = compileSchema(type.ast, decoding)
   const encodeJson = compileSchema(SchemaAST.flip(json.ast), options)
   const decodeJson = compileSchema(json.ast, decoding)
-  // From the encoded form, so that the user's transformations and checks run once.
-  const toJson = compileSchema(SchemaAST.flip(Schema.toCodecJson(Schema.toEncoded(type)).ast), { disableChecks: true })
-  const [decodeUsual, decodeOther] = isLossless ? [decodeJson, decode] : [decode, decodeJson]
   return {
     encode: (value) => {
       const encoded = orThrow(encode(value))
       if (isJson(encoded)) return new Annotated(encoded, undefined, true)
-      if (!isLossless || !lacksOnlyInstances(encoded))
-        return annotate(encoded, encodedAst, () => Result.getSuccess(encodeJson(value)))
-      const sent = orThrow(toJson(encoded))
-      return new Annotated(sent, undefined, isJson(sent))
+      return annotate(encoded, encodedAst, () => Result.getSuccess(encodeJson(value)))
     },
     decode: (given) => {
       const sent = asAnnotated(given)
       if (sent.notes !== undefined) return orThrow(decode(restore(sent, encodedAst)))
-      const decoded = decodeUsual(sent.value)
+      const decoded = decode(sent.value)
       if (Result.isSuccess(decoded)) return decoded.success
-      return Result.getOrElse(decodeOther(sent.value), () => orThrow(decoded))
+      // From a process without a schema.
+      return Result.getOrElse(decodeJson(sent.value), () => orThrow(decoded))
     }
   }
 }

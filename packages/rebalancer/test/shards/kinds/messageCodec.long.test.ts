@@ -10,7 +10,6 @@ import { readRequest, writeRequest } from "../../../src/shards/calls/callMessage
 import { decodeAnnotated, decodeValue, encodeValue, withoutJsonNotes } from "../../../src/shards/calls/values.ts"
 import { compileSchema } from "../../../src/shards/kinds/compileSchema.ts"
 import { survivesCopy } from "../../../src/shards/kinds/exactForm.ts"
-import { hasLosslessInstances } from "../../../src/shards/kinds/losslessJson.ts"
 import { describeMismatch, messageCodec, requestCodec } from "../../../src/shards/kinds/messageCodec.ts"
 import { bare, BareShards } from "../../support/BareShards.ts"
 import { ownerAndCaller } from "../../support/ownerAndCaller.ts"
@@ -172,6 +171,14 @@ describe("a message of a kind", () => {
     assert.deepStrictEqual(contentsOf(codec.decode(decodeAnnotated(sent))), contentsOf(rows))
   })
 
+  it("is refused for the field that is wrong, and not for its instances", () => {
+    const Sent = Schema.Struct({ at: Schema.DateTimeUtc, note: Schema.Int })
+    const Expected = Schema.Struct({ ...Sent.fields, note: Schema.String })
+    const sent = decodeAnnotated(encodeValue(messageCodec(Sent).encode({ at, note: 7 })))
+    const refusal = Result.try(() => requestCodec(Expected).decode(sent))
+    assert.include(describeMismatch(refusal.failure), `at ["note"]`)
+  })
+
   it("may have a cycle under Unknown, beside an instance", () => {
     const codec = messageCodec(Schema.Struct({ at: Schema.DateTimeUtc, any: Schema.Unknown }))
     const any = {}
@@ -243,31 +250,37 @@ const withoutKind = (schema) => {
   }
 }
 
-describe("a message whose JSON form is lossless", () => {
-  it("arrives unchanged without notes, whichever form its reader tries first", () =>
+describe("a message for a release with a wider schema", () => {
+  it("arrives unchanged, also where that schema takes its JSON form", () =>
     fc.assert(
       fc.property(nearlyJsonSchemaAndValue, ({ schema, value }) => {
-        fc.pre(hasLosslessInstances(schema.ast))
-        const expected = contentsOf(roundTrip(schema, value))
-        const sent = decodeValue(encodeValue(messageCodec(schema).encode(value)))
-        const plain = withoutKind(schema)
-        assert.deepStrictEqual(contentsOf(sent), contentsOf(deserialize(plain.write(value))))
-        assert.deepStrictEqual(contentsOf(messageCodec(schema).decode(sent)), expected)
-        assert.deepStrictEqual(contentsOf(requestCodec(schema).decode(sent)), expected)
-        assert.deepStrictEqual(contentsOf(plain.read(serialize(sent))), expected)
+        const sent = decodeAnnotated(encodeValue(messageCodec(schema).encode(value)))
+        const Wider = Schema.Union([schema, Schema.Json])
+        assert.deepStrictEqual(
+          contentsOf(messageCodec(Wider).decode(sent)),
+          contentsOf(Schema.decodeSync(Wider)(Schema.encodeSync(schema)(value)))
+        )
       }),
       { numRuns: 500 }
     ))
 
-  const Booking = Schema.Union([
-    Schema.TaggedStruct("Book", { at: Schema.DateTimeUtc, price: Schema.Number, note: Schema.optional(Schema.String) }),
-    Schema.TaggedStruct("Cancel", { reason: Schema.Option(Schema.Literals(["ill", "late"])) })
-  ])
-
-  it("has no notes, also with tagged unions, optional fields and numbers", () => {
-    const sent = encodeValue(messageCodec(Booking).encode({ _tag: "Book", at, price: 7, note: "aisle" }))
-    assert.strictEqual(sent, `{"_tag":"Book","at":"1970-01-01T00:00:00.000Z","price":7,"note":"aisle"}`)
-  })
+  it.effect("keeps a DateTime apart from a string, and an Option apart from a struct, in both directions", () =>
+    Effect.gen(function* () {
+      const Narrow = Schema.Struct({ at: Schema.DateTimeUtc, seat: Schema.Option(Schema.Int) })
+      const Wide = Schema.Struct({
+        at: Schema.Union([Schema.String, Schema.DateTimeUtc]),
+        seat: Schema.Union([Schema.Option(Schema.Int), Schema.TaggedStruct("Some", { value: Schema.Int })])
+      })
+      const message = { at, seat: Option.some(7) }
+      const Owner = kindOf(Wide, Narrow)
+      const Caller = kindOf(Narrow, Wide)
+      const received = []
+      const respond = (question) => (received.push(question), message)
+      const run = yield* ownerAndCaller(Owner.layer(serving(Owner, respond)), Caller.layer())
+      const returned = yield* run(exchanges(Caller, message))
+      assert.deepStrictEqual(contentsOf([...received, ...returned]), Array(6).fill(contentsOf(message)))
+    })
+  )
 
   it("keeps undefined apart from null for a release whose field takes both", () => {
     const Older = Schema.Struct({ ...Update.fields, nickname: Schema.optional(Schema.String), since: Schema.Null })
@@ -275,12 +288,6 @@ describe("a message whose JSON form is lossless", () => {
     const message = { ...update, since: null }
     const sent = decodeAnnotated(encodeValue(messageCodec(Older).encode(message)))
     assert.deepStrictEqual(contentsOf(messageCodec(Newer).decode(sent)), contentsOf(message))
-  })
-
-  it("is refused for the field that is wrong, and not for its instances", () => {
-    const sent = { _tag: "Book", at: updateAsJson.at, price: 1, note: 7 }
-    const refusal = Result.try(() => requestCodec(Booking).decode(sent))
-    assert.include(describeMismatch(refusal.failure), `at ["note"]`)
   })
 })
 
