@@ -36,9 +36,9 @@ export interface Freshness {
 }
 
 /**
- * What an inspection must show. Only a platform reads less for `groups` or `nodes`; any other engine is read whole.
- * Without either, a platform's `now` and `any` cover only the groups on this node, and `now` inspects only those that
- * are unwell or have changed.
+ * What an inspection must show. A platform reads only the `groups` or `nodes` that are named, and ignores `maxAge` for
+ * them. If none are named, its `now` and `any` cover only the groups on this node, and `now` inspects only those that
+ * are unwell or have changed. Any other engine is read whole.
  */
 export interface ReadingQuery extends Freshness {
   readonly groups?: ReadonlyArray<string> | undefined
