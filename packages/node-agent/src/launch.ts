@@ -1,5 +1,9 @@
 /** Prepares the process, then loads the program. Loading takes a while, so this file imports almost nothing. */
-import { cacheCompiledCode } from "./cli/process/cacheCompiledCode.ts"
+import { existsSync, lstatSync, mkdirSync } from "node:fs"
+import { enableCompileCache, getCompileCacheDir } from "node:module"
+import { tmpdir } from "node:os"
+import { join } from "node:path"
+
 import { skipWasmOptimizer } from "./cli/process/keepMemorySmall.ts"
 import { surviveHangUps } from "./cli/process/surviveHangUps.ts"
 
@@ -15,4 +19,25 @@ export const launch = (): void => {
     cacheCompiledCode()
   }
   void import("./main.ts").then(({ main }) => main())
+}
+
+/**
+ * Turns on Node's compile cache, unless `NODE_COMPILE_CACHE` has already done so.
+ *
+ * Node runs cached code without checking who wrote it, and any user can create its default directory in `/tmp`. So we
+ * use a directory that only this user can access, or no cache at all.
+ */
+const cacheCompiledCode = (): void => {
+  if (getCompileCacheDir() !== undefined) return
+  const user = process.geteuid?.()
+  const directory = join(tmpdir(), `coterie-compile-cache-${user ?? "user"}`)
+  try {
+    // Not `recursive`: Node then retries forever where a directory exists but takes no entries, as in `/proc`.
+    if (!existsSync(directory)) mkdirSync(directory, { mode: 0o700 })
+    const { mode, uid } = lstatSync(directory)
+    // Windows has no user ids, and a temporary directory for each user.
+    if (user === undefined || (uid === user && (mode & 0o077) === 0)) enableCompileCache(directory)
+  } catch {
+    // The cache only saves time, so a full or read-only disk is not an error.
+  }
 }

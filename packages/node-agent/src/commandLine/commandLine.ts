@@ -9,9 +9,8 @@ import { eventsCommand } from "../runtime/events/commands.ts"
 import { reloadCommand } from "../runtime/reload/commands.ts"
 import { statusCommand } from "../runtime/status/commands.ts"
 import { version as ownVersion } from "../version.ts"
-import { agentCommand, configCommand } from "./commands.ts"
+import { agentCommand, configCommand, token } from "./commands.ts"
 import { completionCommand, helpCommand, versionCommand } from "./help/commands.ts"
-import { token } from "./tokenCommand.ts"
 
 /** How `--help`, `version`, `status`, messages and the completions present the program, and how it runs. */
 export interface Program {

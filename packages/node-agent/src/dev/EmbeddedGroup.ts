@@ -14,9 +14,7 @@ import {
   type PromiseStoreFailed
 } from "@coterie/election"
 import { type CallFailed, Heartbeats, type NodeId, PeerCall, PeerCalls } from "@coterie/membership"
-import { Context, Duration, Effect, FiberSet, Layer, Queue, Schedule, Schema, Stream } from "effect"
-
-import { besideAgents } from "./node/besideAgents.ts"
+import { Context, Duration, Effect, FiberSet, Layer, Metric, Queue, Schedule, Schema, Stream } from "effect"
 
 /** Times of the group. */
 export interface EmbeddedGroupOptions {
@@ -201,3 +199,37 @@ const makeReplica = Effect.fnUntraced(function* (timeout: Duration.Duration) {
   })
   return { lead, held: Effect.sync(() => held) }
 })
+
+/**
+ * Lets the group's election run over the agents' heartbeats and calls without being taken for theirs: it has names of
+ * its own, and its metrics are discarded.
+ */
+const besideAgents: Layer.Layer<Heartbeats | PeerCalls, never, Heartbeats | PeerCalls> = Layer.effectContext(
+  Effect.gen(function* () {
+    const heartbeats = yield* Heartbeats
+    const calls = yield* PeerCalls
+    const metrics = new Map()
+    const apart = Effect.provideService(Metric.MetricRegistry, metrics)
+    return Context.make(Metric.MetricRegistry, metrics).pipe(
+      Context.add(Heartbeats, {
+        ...heartbeats,
+        ride: (rider) =>
+          heartbeats.ride({
+            ...rider,
+            name: demoName(rider.name),
+            request: (peer) => apart(rider.request(peer)),
+            onTick: apart(rider.onTick),
+            onBeat: (from, payload) => apart(rider.onBeat(from, payload)),
+            onReply: (from, payload) => apart(rider.onReply(from, payload))
+          })
+      }),
+      Context.add(PeerCalls, {
+        ...calls,
+        call: (peer, question) => calls.call(peer, { ...question, name: demoName(question.name) }),
+        answer: (name, handler) => calls.answer(demoName(name), (from, payload) => apart(handler(from, payload)))
+      })
+    )
+  })
+)
+
+const demoName = (name: string): string => `demo.${name}`

@@ -14,7 +14,6 @@ import type { Feature } from "../Feature.ts"
 import { Health } from "../Health.ts"
 import { PeerNetwork } from "../peers/PeerNetwork.ts"
 import { ProgramVersion } from "../version.ts"
-import { awaitBreakdown } from "./awaitBreakdown.ts"
 import { drain, isLoneOnLoopback } from "./drain.ts"
 import { AgentElection } from "./election/AgentElection.ts"
 import type { EventLog } from "./events/EventLog.ts"
@@ -24,6 +23,7 @@ import { makeReloader } from "./reload/makeReloader.ts"
 import { Reloader } from "./reload/Reloader.ts"
 import { agentLayer } from "./startAgent.ts"
 import { Status } from "./status/Status.ts"
+import { awaitBreakdown } from "./watchLoops.ts"
 
 /**
  * Runs an agent. Fails with exit code 9 for a wrong configuration, and with 1 when it cannot start or loses one of its

@@ -1,6 +1,6 @@
 /** Starts the runtime, then each feature in its order, then the API. The agent stops in the reverse order. */
 import { Heartbeats, Membership } from "@coterie/membership"
-import { Context, Effect, Layer } from "effect"
+import { Context, DateTime, Effect, Layer, Metric } from "effect"
 import type { HttpServer } from "effect/http"
 
 import type { AgentFailed } from "../AgentFailed.ts"
@@ -17,13 +17,12 @@ import { engineKindsOf, Engines } from "../engines/Engines.ts"
 import type { Feature, Runtime } from "../Feature.ts"
 import { Health } from "../Health.ts"
 import { PeerNetwork } from "../peers/PeerNetwork.ts"
-import { ProgramName } from "../version.ts"
+import { ProgramName, version } from "../version.ts"
 import { clusterLayer } from "./cluster/clusterLayer.ts"
 import { completeJoin } from "./cluster/completeJoin.ts"
 import type { Transports } from "./cluster/startCluster.ts"
 import { reportCredentials } from "./credentials/reportCredentials.ts"
-import { electedServices } from "./election/electedServices.ts"
-import { electionLayer } from "./election/electionLayer.ts"
+import { electedServices, electionLayer } from "./election/electionLayer.ts"
 import { serveElection } from "./election/handlers.ts"
 import { makeEngineHealth } from "./engines/makeEngineHealth.ts"
 import { OpenEngines, openEngines } from "./engines/OpenEngines.ts"
@@ -33,7 +32,6 @@ import { serveEvents } from "./events/handlers.ts"
 import { explainDefect } from "./explainDefect.ts"
 import { serveHealth } from "./health/handlers.ts"
 import { listenForProbes } from "./health/listenForProbes.ts"
-import { processMetrics } from "./processMetrics.ts"
 import { serveReload } from "./reload/handlers.ts"
 import { followMuted } from "./status/followMuted.ts"
 import { serveStatus } from "./status/handlers.ts"
@@ -137,3 +135,26 @@ const serveRuntime = Effect.fnUntraced(function* (features: ReadonlyArray<Featur
   yield* serveStatus(statusFieldsOf(features))
   yield* serveReload
 })
+
+const info = Metric.gauge("info", { description: "1; the labels say which agent this is" })
+const up = Metric.gauge("up", { description: "1 while the agent runs" })
+const startTime = Metric.gauge("start_time_seconds", { description: "When the agent started, in Unix time" })
+
+/** `info`, `up` and `start_time_seconds`, for as long as the scope is open. */
+const processMetrics = ({ cluster, node }: RuntimeConfig): Layer.Layer<never> => {
+  const labels = {
+    cluster,
+    node: node.id,
+    zone: node.zone ?? "",
+    version,
+    node_version: process.versions.node
+  }
+  return Layer.effectDiscard(
+    Effect.gen(function* () {
+      yield* Metric.update(Metric.withAttributes(info, labels), 1)
+      yield* Metric.update(up, 1)
+      yield* Metric.update(startTime, DateTime.toEpochMillis(yield* DateTime.now) / 1000)
+      yield* Effect.addFinalizer(() => Metric.update(up, 0))
+    })
+  )
+}

@@ -1,10 +1,10 @@
 /**
- * Notices when a background loop of the agent dies. Effect reports nothing about a fiber that nobody joins.
+ * Notices when a background loop of the agent dies or stalls. Effect reports nothing about a fiber that nobody joins.
  *
  * A loop is a fiber that the start of the agent leaves running. It is not started again: its state may be half updated,
  * and it has missed changes.
  */
-import { Cause, Effect, Exit, Fiber, Layer, type Supervisor } from "effect"
+import { Cause, Effect, Exit, Fiber, Layer, Schedule, type Supervisor } from "effect"
 
 import { Health } from "../Health.ts"
 
@@ -53,3 +53,29 @@ const recordForks = () => {
   }
   return { supervisor, takeLoops }
 }
+
+/**
+ * Checks that must fail in a row. They are counted, not timed, so that a process that was suspended gets time to catch
+ * up.
+ */
+const checksMax = 6
+const checkInterval = "10 seconds"
+
+/**
+ * Waits until a loop has died, or has failed `/health/live` for a minute, and says so in a clause. The daemon then
+ * stops, because an agent that lacks one of its loops must not look healthy to its peers.
+ */
+export const awaitBreakdown = (health: Health["Service"]): Effect.Effect<string> =>
+  Effect.raceFirst(
+    Effect.map(health.deadLoop, (cause) => `a loop died: ${String(Cause.squash(cause))}`),
+    Effect.map(awaitStall(health), (names) => `no progress for a minute in ${names.join(", ")}`)
+  )
+
+const awaitStall = Effect.fnUntraced(function* ({ liveness }: Health["Service"]) {
+  let failed = 0
+  return yield* liveness.pipe(
+    Effect.map((checks) => checks.flatMap(({ name, ok }) => (ok || !name.startsWith("loop.") ? [] : [name]))),
+    Effect.tap((names) => Effect.sync(() => (failed = names.length === 0 ? 0 : failed + 1))),
+    Effect.repeat({ schedule: Schedule.spaced(checkInterval), until: () => failed > checksMax })
+  )
+})

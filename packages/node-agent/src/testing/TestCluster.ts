@@ -23,8 +23,7 @@ import type { StatusReport } from "../runtime/status/responses.ts"
 import { apiUrl, makeMemoryApi } from "./memoryApi.ts"
 import { watchRealWork } from "./realWork.ts"
 import { runCommand } from "./runCommand.ts"
-import { testAgent } from "./testAgent.ts"
-import { addressIn, testConfig } from "./testConfig.ts"
+import { addressIn, testAgent, testConfig } from "./testAgent.ts"
 
 /** Any key may be missing, because the cluster sets some, and a `_file` key stands for its secret. */
 type Optional<Keys> =

@@ -1,7 +1,11 @@
-/** One run of an agent in a test cluster. It starts from a file, reloads it, and drains as the daemon does. */
+import { join } from "node:path"
+
 import { Election } from "@coterie/election"
+import type { NodeId } from "@coterie/membership"
+import { seedsMax } from "@coterie/membership/internal/core/clusterLimits"
+/** One agent of a test cluster: its configuration file, and one run from that file. */
 import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
-import { Clock, Context, Duration, Effect, Layer } from "effect"
+import { Clock, Context, Duration, Effect, Layer, Predicate } from "effect"
 import type { HttpServer } from "effect/http"
 
 import type { Feature } from "../Feature.ts"
@@ -12,6 +16,53 @@ import { AgentElection } from "../runtime/election/AgentElection.ts"
 import { makeReloader } from "../runtime/reload/makeReloader.ts"
 import { Reloader } from "../runtime/reload/Reloader.ts"
 import { agentLayer } from "../runtime/startAgent.ts"
+
+interface Layout {
+  readonly nodes: ReadonlyArray<NodeId>
+  readonly voters?: ReadonlyArray<NodeId> | undefined
+  readonly membership: "swim" | "heartbeats"
+  readonly folder: string
+}
+
+type Keys = Readonly<Record<string, unknown>>
+
+/** An address in the network in memory, of the form that the configuration demands. */
+export const addressIn = ({ membership, nodes }: Layout, node: NodeId): string =>
+  `${membership === "swim" ? "" : "http://"}127.0.0.1:${nodes.indexOf(node) + 1}`
+
+/** Without keys, agents accept no drain from each other. */
+const key = Buffer.alloc(32, "test cluster").toString("base64")
+
+/** The test's keys, with the cluster's own addresses, keys and directories. */
+export const testConfig = (layout: Layout, self: NodeId, given: Keys): Keys => {
+  const { folder, nodes } = layout
+  const section = (name: string): Keys => (Predicate.isObject(given[name]) ? given[name] : {})
+  const isSwim = layout.membership === "swim"
+  const voters = layout.voters ?? nodes.slice(0, 3)
+  const peersOf = (ids: ReadonlyArray<NodeId>) => ids.map((id) => ({ id, address: addressIn(layout, id) }))
+  const others = nodes.filter((id) => !voters.includes(id))
+  const election = section("election")
+  return {
+    cluster: "test",
+    ...given,
+    node: { ...section("node"), id: self, stateFolder: folder, advertise: addressIn(layout, self) },
+    api: undefined,
+    peer: undefined,
+    membership: {
+      ...section("membership"),
+      mode: isSwim ? "swim" : "heartbeat",
+      peers: peersOf(isSwim ? voters : nodes),
+      seeds: isSwim ? others.slice(0, seedsMax - voters.length).map((id) => addressIn(layout, id)) : undefined,
+      keys: [key],
+      keys_file: undefined,
+      plaintext: undefined
+    },
+    election:
+      election["strategy"] === "store"
+        ? { ...election, store: `sqlite:${join(folder, "store.db")}`, store_file: undefined }
+        : { ...(!isSwim && others.length > 0 && { voters }), ...election }
+  }
+}
 
 interface TestAgent {
   readonly features: ReadonlyArray<Feature>
@@ -34,6 +85,7 @@ const wholeMillis = Layer.effect(
   )
 )
 
+/** The agent starts from its file, reloads it, and drains as the daemon does. */
 export const testAgent = ({ apiServer, features, file, parts, shouldDrain }: TestAgent) =>
   Layer.effectContext(
     Effect.gen(function* () {

@@ -3,8 +3,7 @@ import { Duration, Effect, Fiber, Layer, References, type Scope } from "effect"
 import { TestClock } from "effect/testing"
 
 import { Health } from "../../src/Health.ts"
-import { awaitBreakdown } from "../../src/runtime/awaitBreakdown.ts"
-import { watchLoops } from "../../src/runtime/watchLoops.ts"
+import { awaitBreakdown, watchLoops } from "../../src/runtime/watchLoops.ts"
 
 /** Why the daemon has given up two minutes after this start; undefined when it goes on. */
 const breakdownAfter = (start: Effect.Effect<unknown, never, Health | Scope.Scope>) =>

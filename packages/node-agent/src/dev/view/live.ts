@@ -8,11 +8,20 @@ import { shellLine } from "@coterie/election/rules"
 import { Console, Duration, Effect, Ref, Stdio, Stream, Terminal } from "effect"
 
 import { embeddedFolder } from "../../cli/process/nodeCommand.ts"
-import { emptyDemo } from "../core/demoState.ts"
+import {
+  agreedAgentsLeader,
+  agreedLeader,
+  decisionLine,
+  type DemoNode,
+  type DemoState,
+  emptyDemo,
+  latestTerm,
+  writesLedBy
+} from "../core/demoState.ts"
 import { keyHelp, keysIn, type PendingKey, press } from "../core/keys.ts"
+import { percentile } from "../core/percentile.ts"
 import { Demo } from "../Demo.ts"
 import { writeForEver } from "../fleet/writer.ts"
-import { narrate } from "./narrate.ts"
 import { renderView } from "./renderView.ts"
 
 const frameInterval = Duration.millis(200)
@@ -127,3 +136,40 @@ const handleKey = Effect.fnUntraced(function* (pending: Pending, key: string) {
       return false
   }
 })
+
+/** Acknowledged writes of a leader between two lines about them. */
+const writesPerLine = 100
+
+/** One line of the log for each change between two states of the demo that a person would follow. */
+export const narrate = (before: DemoState, after: DemoState): ReadonlyArray<string> => [
+  ...after.nodes.flatMap((node, index) => (node.phase === before.nodes[index]?.phase ? [] : [phaseLine(node)])),
+  ...changed(
+    agreedAgentsLeader(before),
+    agreedAgentsLeader(after),
+    (agentsLeader) => `agents' leader: ${agentsLeader}`
+  ),
+  ...changed(agreedLeader(before), agreedLeader(after), (leader) => `leader: ${leader} in term ${latestTerm(after)}`),
+  ...after.decisions.filter((decision) => !before.decisions.includes(decision)).map(decisionLine),
+  ...writeLines(before, after)
+]
+
+const phaseLine = ({ id, lastWords, opsUrl, phase }: DemoNode): string => {
+  if (phase === "running") return `${id}: running at ${opsUrl}`
+  return `${id}: ${phase}${lastWords === "" ? "" : `, ended with: ${lastWords}`}`
+}
+
+const changed = (
+  before: string | undefined,
+  after: string | undefined,
+  say: (value: string) => string
+): ReadonlyArray<string> => (before === after ? [] : [say(after ?? "no agreed leader")])
+
+const writeLines = (before: DemoState, after: DemoState): ReadonlyArray<string> => {
+  const leader = agreedLeader(after)
+  const writes = writesLedBy(after, leader)
+  const due = [10, writesPerLine].some((count) => writesLedBy(before, leader).length < count && writes.length >= count)
+  const p50 = percentile(writes, 0.5)
+  return due && p50 !== undefined
+    ? [`writes led by ${leader ?? "no node"}: p50 ${p50.toFixed(1)} ms over ${writes.length}`]
+    : []
+}

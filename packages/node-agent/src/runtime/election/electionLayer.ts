@@ -1,15 +1,20 @@
-import { answerFollowers, campaign, Election, LeaderLease, makeClusterLeader } from "@coterie/election"
+import { hash } from "node:crypto"
+import { join } from "node:path"
+
+/** Starts the agents' election, and provides it to the features and to the libraries' layers. */
+import { answerFollowers, campaign, Election, LeaderLease, LeaderNote, makeClusterLeader } from "@coterie/election"
+import { countsInFile } from "@coterie/election/internal/stateFile"
 import { Membership } from "@coterie/membership"
 import { keepRunning } from "@coterie/membership/internal/keepRunning"
 import { Context, Duration, Effect, Layer, Schedule, Stream } from "effect"
 
+import { openStateFolder } from "../../config/files/stateFolder.ts"
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { hasVote, noVoteNotice } from "../../config/voters.ts"
 import { Health } from "../../Health.ts"
-import { PeerNetwork } from "../../peers/PeerNetwork.ts"
+import { type ClusterServices, PeerNetwork } from "../../peers/PeerNetwork.ts"
 import { withholdLeadership } from "../drain.ts"
 import { EventLog } from "../events/EventLog.ts"
-import { agentCounts } from "./agentCounts.ts"
 import { AgentElection, type ElectionStrategy } from "./AgentElection.ts"
 import { timeLeaderless } from "./missingLeader.ts"
 import { trackNotes } from "./namedNotes.ts"
@@ -81,6 +86,29 @@ const startElection = Effect.fnUntraced(function* (config: RuntimeConfig, strate
   return service
 })
 
+type ShardCounts = NonNullable<Election["Service"]["shardCounts"]>
+
+/**
+ * Stores how many shards each kind has: with the election if it has a place, and in the state directory in any case. So
+ * an agent without a vote remembers the counts too, and so does one whose `election.strategy` has changed.
+ */
+const agentCounts = (config: RuntimeConfig, { shardCounts }: Election["Service"]): ShardCounts => {
+  const own = Effect.map(openStateFolder(config), (folder) => countsInFile(join(folder, "promise.json")))
+  return {
+    read: Effect.fnUntraced(function* (kind) {
+      return (yield* shardCounts?.read(kind) ?? Effect.undefined) ?? (yield* (yield* own).read(kind))
+    }),
+    keep: (kind, shards) =>
+      Effect.all(
+        [
+          shardCounts?.keep(kind, shards) ?? Effect.void,
+          Effect.ignore(Effect.flatMap(own, (file) => file.keep(kind, shards)))
+        ],
+        { concurrency: 2, discard: true }
+      )
+  }
+}
+
 /** After a restart an agent may lead at once. Its tasks would take the members that it has not met yet for dead. */
 const makeJoinWait = Effect.gen(function* () {
   const { startup } = yield* Health
@@ -101,4 +129,29 @@ const recordLeaderEvents = Effect.fnUntraced(function* (election: Election["Serv
     known = leader
     return events.record({ _tag: "leader", leader, term })
   }).pipe(Effect.forkScoped({ startImmediately: true }))
+})
+
+/**
+ * A name may be too long for a call, or unfit for a file. The hash also keeps these notes apart from those of
+ * `namedNotes`. Stored data depends on this.
+ */
+const noteNameOf = (name: string): string =>
+  `${name.replaceAll(/[^a-z\d]/g, "-").slice(0, 32)}-${hash("sha256", name).slice(0, 12)}`
+
+const needsName = "in an agent, a LeaderNote needs a name; open the note that its method named returns"
+
+/** `Election` and `LeaderNote`, as far as the strategy has them. */
+export const electedServices = Effect.gen(function* () {
+  const { election, namedNotes } = yield* AgentElection
+  const services = yield* Effect.context<ClusterServices>()
+  const elected: Context.Context<never> = election ? Context.make(Election, election) : Context.empty()
+  if (namedNotes === undefined) return elected
+  const all: Context.Context<never> = Context.add(elected, LeaderNote, {
+    open: Effect.die(new Error(needsName)),
+    named: (name) =>
+      Effect.flatMap(Effect.scope, (scope) =>
+        Effect.provideContext(Layer.buildWithScope(namedNotes.layer(noteNameOf(name)), scope), services)
+      ).pipe(Effect.map(Context.get(LeaderNote)), Effect.orDie)
+  })
+  return all
 })
