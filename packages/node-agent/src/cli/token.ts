@@ -5,6 +5,7 @@ import { Effect, FileSystem, Option, Result, Schema } from "effect"
 
 import { holderName, newToken, parseTokens, type TokenHolder, tokenLine } from "../config/files/apiTokens.ts"
 import { readBounded } from "../config/files/readBounded.ts"
+import { messageOf } from "../system/attempt.ts"
 import { writeSynced } from "../system/writeSynced.ts"
 import { usageError } from "./exit.ts"
 import { note, printReport } from "./print/output.ts"
@@ -46,6 +47,6 @@ const addLine = Effect.fnUntraced(function* (file: string, line: string, name: s
   const gap = text === "" || text.endsWith("\n") ? "" : "\n"
   yield* Effect.tryPromise({
     try: () => open(file, "a", 0o600).then((opened) => writeSynced(opened, file, `${gap}${line}\n`)),
-    catch: (cause) => usageError(`${file} cannot be written: ${cause instanceof Error ? cause.message : String(cause)}`)
+    catch: (cause) => usageError(`${file} cannot be written: ${messageOf(cause)}`)
   })
 })

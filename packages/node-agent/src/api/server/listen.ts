@@ -17,6 +17,7 @@ import { plainLines } from "../../config/files/readArmoured.ts"
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
 import { Health } from "../../Health.ts"
 import type { PeerNetwork } from "../../peers/PeerNetwork.ts"
+import { codeOf, messageOf } from "../../system/attempt.ts"
 import { CarriesFiles, CarriesSecrets } from "../apiOf.ts"
 import { ApiServer } from "../ApiServer.ts"
 import { forwardedRequests } from "../forward.ts"
@@ -91,8 +92,7 @@ const useCertificate = Effect.fnUntraced(function* (
   yield* checkTlsFiles(paths, { cert, key })
   yield* Effect.try({
     try: () => server.setSecureContext({ cert: plainLines(cert), key: plainLines(key) }),
-    catch: (cause) =>
-      `${paths.cert} and ${paths.key} cannot be used together: ${cause instanceof Error ? cause.message : String(cause)}`
+    catch: (cause) => `${paths.cert} and ${paths.key} cannot be used together: ${messageOf(cause)}`
   })
 })
 
@@ -122,7 +122,7 @@ const droppedConnections = Metric.counter("http_dropped_connections_total", {
 
 const listenFailed = (address: HostPort, key: string, { cause }: HttpServerError.ServeError): AgentFailed => {
   const where = formatHostPort(address)
-  const code = cause instanceof Error && "code" in cause ? String(cause.code) : String(cause)
+  const code = codeOf(cause) || String(cause)
   switch (code) {
     case "EADDRINUSE":
       return new AgentFailed({

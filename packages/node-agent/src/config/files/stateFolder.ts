@@ -8,6 +8,7 @@ import { Config, Effect, Layer } from "effect"
 import { UserDirectories } from "effect/persistence"
 
 import { AgentFailed } from "../../AgentFailed.ts"
+import { codeOf } from "../../system/attempt.ts"
 import { describeForeign, foreignFiles, ownerIn, warnOfRoot } from "../../system/ownership.ts"
 import type { RuntimeConfig } from "../runtimeConfig.ts"
 
@@ -84,7 +85,7 @@ const attempt = (failure: string, run: () => Promise<unknown>) =>
 
 /** The reason of a failed file operation, without its path. */
 export const describeFileError = (cause: unknown): string => {
-  const code = cause instanceof Error && "code" in cause ? String(cause.code) : String(cause)
+  const code = codeOf(cause) || String(cause)
   return reasons[code] ?? code
 }
 

@@ -6,7 +6,7 @@
  * Kubernetes sets COTERIE_PORT and the like for a service of our name.
  */
 import { nearestWord } from "@coterie/membership/internal/core/nearestWord"
-import type { Schema } from "effect"
+import { Predicate, type Schema } from "effect"
 
 import { remedyFor } from "../unknownSettings.ts"
 import { keysAt, shapeAt } from "./schemaKeys.ts"
@@ -98,7 +98,7 @@ const assign = (tree: SourceTree, path: ReadonlyArray<string>, value: unknown, o
   let section = tree.value
   for (const key of path.slice(0, -1)) {
     const inner = section[key]
-    const next = typeof inner === "object" && inner !== null && !Array.isArray(inner) ? { ...inner } : {}
+    const next = Predicate.isObject(inner) ? { ...inner } : {}
     section[key] = next
     section = next
   }

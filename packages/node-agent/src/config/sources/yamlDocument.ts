@@ -4,7 +4,7 @@
  * What the file may hold is bounded before it is looked at: number of values, depth, and no aliases, which could
  * multiply it.
  */
-import type { Schema } from "effect"
+import { Predicate, type Schema } from "effect"
 import {
   type Document,
   isAlias,
@@ -71,7 +71,7 @@ export const readYaml = (
   }
   if (document.contents !== null) {
     const value = readNode(reading, document.contents, [])
-    if (isRecord(value)) Object.assign(tree.value, value)
+    if (Predicate.isObject(value)) Object.assign(tree.value, value)
     else if (value !== undefined && reading.problems.length === 0)
       reading.problems.push({
         origin: position(1, 1),
@@ -81,9 +81,6 @@ export const readYaml = (
   }
   return { tree, problems: reading.stray === undefined ? reading.problems : [reading.stray] }
 }
-
-const isRecord = (value: unknown): value is Record<string, unknown> =>
-  typeof value === "object" && value !== null && !Array.isArray(value)
 
 /** The parser recurses: a hostile depth overflows its stack, which it throws or reports; undefined then. */
 const parseBounded = (text: string, lineCounter: LineCounter): Document | undefined => {

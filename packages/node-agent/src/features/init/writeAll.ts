@@ -7,6 +7,7 @@ import { makeFolder } from "@coterie/membership/internal/replaceFile"
 import { Effect } from "effect"
 
 import { CliFailure, exitCode, refusedError } from "../../cli/exit.ts"
+import { messageOf } from "../../system/attempt.ts"
 import { writeSynced } from "../../system/writeSynced.ts"
 
 /** A file that must not exist yet. */
@@ -32,7 +33,7 @@ export const writeAll = Effect.fnUntraced(function* (
     catch: (cause) =>
       new CliFailure({
         code: exitCode.internal,
-        detail: `no file was written: ${cause instanceof Error ? cause.message : String(cause)}`
+        detail: `no file was written: ${messageOf(cause)}`
       })
   })
 }, Effect.uninterruptible)

@@ -10,6 +10,7 @@ import { Cause, Context, Effect, Layer, Option, Predicate, Schema } from "effect
 import { AgentFailed } from "../../AgentFailed.ts"
 import { openStateFolder } from "../../config/files/stateFolder.ts"
 import { noteFileOf } from "../../runtime/election/namedNotes.ts"
+import { messageOf } from "../../system/attempt.ts"
 import { addressProblem, type LeaseConfig, storeOf } from "./config.ts"
 
 /** Several clusters may share a store. Kubernetes allows no slash in a name. */
@@ -68,10 +69,9 @@ const storeLayer = ({ election }: LeaseConfig) => {
   const address = storeOf(election)
   const problem = addressProblem(address)
   if (problem !== undefined) return unusable(problem)
-  return Layer.catchCause(Layer.unwrap(openStore(address, election.lease)), (cause) => {
-    const error = Cause.squash(cause)
-    return unusable(error instanceof Error ? error.message : String(error))
-  })
+  return Layer.catchCause(Layer.unwrap(openStore(address, election.lease)), (cause) =>
+    unusable(messageOf(Cause.squash(cause)))
+  )
 }
 
 const unusable = (detail: string): Layer.Layer<LeaseStore, AgentFailed> =>

@@ -7,7 +7,7 @@
 import { write } from "node:fs"
 import { promisify } from "node:util"
 
-import { Cause, Effect, Layer, Logger, type LogLevel, Metric, References } from "effect"
+import { Cause, Effect, Layer, Logger, type LogLevel, Metric, Predicate, References } from "effect"
 import { type DestinationStream, type Level, type Logger as Pino, pino, stdTimeFunctions } from "pino"
 
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
@@ -125,7 +125,7 @@ const makeLogger = (config: RuntimeConfig, log: Pino, onDrop: (kind: LineKind) =
   })
 
 const isFields = (part: unknown): part is Record<string, unknown> =>
-  typeof part === "object" && part !== null && !Array.isArray(part) && !(part instanceof Error)
+  Predicate.isObject(part) && !(part instanceof Error)
 
 const describeCause = (cause: Cause.Cause<unknown>) => {
   const error = Cause.squash(cause)
