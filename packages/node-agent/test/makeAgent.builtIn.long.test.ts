@@ -136,9 +136,9 @@ describe("an agent that stops without a drain", () => {
   )
 })
 
-/** Looks until the value satisfies the condition; the test's own timeout ends it otherwise. */
-const eventually = <A>(look: Effect.Effect<A>, satisfies: (value: A) => boolean) =>
-  Effect.repeat(look, { schedule: Schedule.spaced("10 millis"), until: satisfies })
+/** Polls until the value satisfies the condition; the test's own timeout ends it otherwise. */
+const eventually = <A>(poll: Effect.Effect<A>, satisfies: (value: A) => boolean) =>
+  Effect.repeat(poll, { schedule: Schedule.spaced("10 millis"), until: satisfies })
 
 describe("an agent that cannot start names the key to change:", () => {
   it.live("a rebalancer without a placement", () =>

@@ -41,5 +41,5 @@ export const stopTogether = Effect.map(
 const polls = Schedule.min([Schedule.exponential("10 millis", 1.5), Schedule.spaced("200 millis")])
 
 /** Polls until the value satisfies the condition; the test's own timeout ends it otherwise. */
-export const eventually = <A, E>(look: Effect.Effect<A, E>, satisfies: (value: A) => boolean) =>
-  Effect.repeat(look, { schedule: polls, until: satisfies })
+export const eventually = <A, E>(poll: Effect.Effect<A, E>, satisfies: (value: A) => boolean) =>
+  Effect.repeat(poll, { schedule: polls, until: satisfies })

@@ -2,7 +2,7 @@
 import { Duration, Effect, Schedule, Stream } from "effect"
 import { HttpServerResponse } from "effect/http"
 
-/** Proxies close a connection that is silent for longer. */
+/** Proxies close a connection that is idle for longer. */
 const pingInterval = Duration.seconds(15)
 
 /** Server-sent events, each given as its text, with comments in between that keep the connection open. */

@@ -1,4 +1,4 @@
-/** Parts of questions that several families of routes ask. */
+/** Parameters that several groups of routes share. */
 import { Schema } from "effect"
 import { OpenApi } from "effect/http-api"
 

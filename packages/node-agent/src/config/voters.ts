@@ -29,7 +29,7 @@ export const noVoteNotice = (config: Configured): string | undefined => {
   return `${config.node.id} has no vote and never leads: ${list} does not list it; to give it a vote, add it to that list on every node`
 }
 
-/** Without named voters, agents on heartbeats all beat each other in every round. That costs much in a long list. */
+/** Without named voters, every agent sends heartbeats to all others in each round, which is costly in a long list. */
 export const manyVotersNotice = (config: Configured): string | undefined => {
   const peers = votersOf(config).length - 1
   if (config.membership.mode !== "heartbeat" || peers <= meshPeersMax) return undefined

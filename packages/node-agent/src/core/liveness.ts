@@ -11,14 +11,14 @@ export const lagMillisMax = 5_000
 export interface LoopObservation {
   readonly name: string
   /** Longest time without a step. */
-  readonly silenceMillisMax: number
+  readonly idleMillisMax: number
   readonly steps: number
   /** When the count was last seen to rise, or when watching began. */
   readonly movedAtMillis: number
 }
 
 /**
- * Starts watching a loop that makes a step each interval. The loop may be silent for three intervals or the permitted
+ * Starts watching a loop that makes a step each interval. The loop may be idle for three intervals or the permitted
  * event loop lag, whichever is longer, plus `stepMillisMax`: the time that one step may wait for another system.
  */
 export const watchLoop = (
@@ -27,7 +27,7 @@ export const watchLoop = (
   nowMillis: number
 ): LoopObservation => ({
   name,
-  silenceMillisMax: Math.max(3 * intervalMillis, lagMillisMax) + stepMillisMax,
+  idleMillisMax: Math.max(3 * intervalMillis, lagMillisMax) + stepMillisMax,
   steps: 0,
   movedAtMillis: nowMillis
 })
@@ -55,8 +55,8 @@ export const judgeLiveness = (
   nowMillis: number
 ): ReadonlyArray<LivenessCheck> => [
   { name: "event-loop", ok: lagMillis < lagMillisMax },
-  ...loops.map(({ movedAtMillis, name, silenceMillisMax }) => ({
+  ...loops.map(({ movedAtMillis, name, idleMillisMax }) => ({
     name: `loop.${name}`,
-    ok: nowMillis - Math.max(0, lagMillis) - movedAtMillis <= silenceMillisMax
+    ok: nowMillis - Math.max(0, lagMillis) - movedAtMillis <= idleMillisMax
   }))
 ]

@@ -1,5 +1,5 @@
 /**
- * The demo: its node processes, what they report, and the hands that kill and restart them.
+ * The demo: its node processes, what they report, and the means to kill and restart them.
  *
  * No node outlives the scope, nor this process: a node ends when its standard input does.
  */
@@ -38,7 +38,7 @@ export interface DemoPlan {
   readonly latencies: Latencies
   /** How the agents find each other. */
   readonly membership: "swim" | "heartbeat"
-  /** The nodes have zones and run shards, for the page. */
+  /** The nodes have zones and run shards, for the web UI. */
   readonly hasShards: boolean
   /** The agents leave the leader where it is. */
   readonly onlyAdvises: boolean
@@ -155,7 +155,7 @@ const listenerFor =
     }
   }
 
-/** A folder that is gone with the demo; a demo that is killed leaves it to the system, which clears temporary files. */
+/** A directory that is removed with the demo. If the demo is killed, the system clears it with other temporary files. */
 const temporaryFolder = Effect.flatMap(FileSystem.FileSystem, (files) =>
   files.makeTempDirectoryScoped({ prefix: "coterie-dev-" })
 ).pipe(Effect.mapError(({ message }) => new DemoFailed({ detail: message })))

@@ -57,7 +57,7 @@ export class EmbeddedGroup extends Context.Service<
     readonly position: Effect.Effect<number>
     /** A strong read: the leader has a majority store its value again. Answers that value and its new position. */
     readonly confirm: Effect.Effect<{ readonly position: number; readonly value: string }, WriteFailed>
-    /** Returns once `first` leads the new group: whoever is elected before hands leadership to it. */
+    /** Returns once `first` leads the new group: a voter that is elected earlier hands leadership to it. */
     begin(first: NodeId): Effect.Effect<void>
     /** Writes through this voter, which forwards to the leader when it does not lead; done once a majority holds it. */
     write(value: string): Effect.Effect<void, WriteFailed>
@@ -138,7 +138,7 @@ const make = Effect.fnUntraced(function* (options: EmbeddedGroupOptions) {
     begin: (first) => {
       const leads = Stream.runDrain(Stream.takeUntil(election.changes, ({ leader }) => leader === first))
       const handOver = Effect.retry(election.transfer(first), Schedule.spaced("50 millis"))
-      // The voters learn of each other by beats: an audience does not wait for the next round.
+      // The voters learn of each other by heartbeats, and an audience should not wait for the next round.
       const hurry = Effect.forever(beatNow)
       return Effect.raceAllFirst([leads, hurry, Effect.andThen(Effect.ignore(handOver), Effect.never)])
     },
@@ -152,7 +152,7 @@ const make = Effect.fnUntraced(function* (options: EmbeddedGroupOptions) {
   })
 })
 
-/** This voter's copy of the value, and the way to write one to all of them. */
+/** This voter's replica of the value, and the way to write a value to all replicas. */
 const makeReplica = Effect.fnUntraced(function* (timeout: Duration.Duration) {
   const calls = yield* PeerCalls
   const election = yield* Election
@@ -213,14 +213,14 @@ const besideAgents: Layer.Layer<Heartbeats | PeerCalls, never, Heartbeats | Peer
     return Context.make(Metric.MetricRegistry, metrics).pipe(
       Context.add(Heartbeats, {
         ...heartbeats,
-        ride: (rider) =>
+        ride: (piggyback) =>
           heartbeats.ride({
-            ...rider,
-            name: demoName(rider.name),
-            request: (peer) => apart(rider.request(peer)),
-            onTick: apart(rider.onTick),
-            onBeat: (from, payload) => apart(rider.onBeat(from, payload)),
-            onReply: (from, payload) => apart(rider.onReply(from, payload))
+            ...piggyback,
+            name: demoName(piggyback.name),
+            request: (peer) => apart(piggyback.request(peer)),
+            onTick: apart(piggyback.onTick),
+            onBeat: (from, payload) => apart(piggyback.onBeat(from, payload)),
+            onReply: (from, payload) => apart(piggyback.onReply(from, payload))
           })
       }),
       Context.add(PeerCalls, {

@@ -41,7 +41,7 @@ export const NodeCommand = Schema.TaggedUnion({
     bootstrapLeader: Schema.optional(Schema.String),
     /** The node that times its reads. */
     reader: Schema.optional(Schema.String),
-    /** The node has a zone and runs shards, for the page. */
+    /** The node has a zone and runs shards, for the web UI. */
     hasShards: Schema.optional(Schema.Boolean),
     /** Its agent only advises, and leaves the leader where it is. */
     onlyAdvises: Schema.optional(Schema.Boolean)

@@ -20,7 +20,7 @@ export class PeerNetwork extends Context.Service<
     readonly agents: KeptAgents
     /** Defined where the list of agents can change. */
     readonly agentsExchange: AgentsExchange | undefined
-    /** This node's keys; defined when all traffic between peers is sealed. */
+    /** This node's keys; defined when all traffic between peers is encrypted. */
     readonly keyring: OwnKeyring | undefined
   }
 >()("@coterie/node-agent/runtime/cluster/PeerNetwork") {}

@@ -1,4 +1,4 @@
-/** Asks several agents the same question. */
+/** Sends the same request to several agents. */
 import { type Member, monotonicMillis } from "@coterie/membership"
 import { Effect, Result } from "effect"
 
@@ -9,7 +9,7 @@ export interface Answer<A> {
   readonly agent: string
   readonly value: A
   /**
-   * When the question was sent, by this node's `monotonicMillis`. Count an age from here, so that no answer seems newer
+   * When the request was sent, by this node's `monotonicMillis`. Count an age from here, so that no answer seems newer
    * than it is.
    */
   readonly askedAtMillis: number

@@ -43,9 +43,9 @@ const noticeRounds = 2
 
 /**
  * Gives leadership up while this node drains, and stands aside until it serves again. Waits first until it is known who
- * else drains, as leadership would only be passed around among nodes that all stop. Looks again for as long as the
- * drain lasts: a strategy may know no standing aside, and a node that nobody could follow may be followed later. Runs
- * until interrupted.
+ * else drains, as leadership would only be passed around among nodes that all stop. Polls for as long as the drain
+ * lasts, because a strategy may not support standing aside, and a successor may appear only later. Runs until
+ * interrupted.
  */
 export const withholdLeadership = Effect.fnUntraced(function* (election: Election["Service"], neighbours: Neighbours) {
   const health = yield* Health

@@ -39,7 +39,7 @@ const loneFarLeader: InMemoryGroupsOptions = {
   rtt: (from, to) => (from === "far" || to === "far" ? 256 : 20)
 }
 
-/** Policies that act at the second look: the first measures, and the second knows what the others measured. */
+/** Policies that act at the second poll: the first measures, and the second knows what the others measured. */
 export const eager = {
   mode: "act",
   persistence: "0s",
@@ -60,13 +60,13 @@ export interface Fleet {
   readonly services: (node: string) => Context.Context<AgentServices | ApiServer | Runtime>
   readonly url: (node: string) => string
   readonly stop: (node: string) => Effect.Effect<void>
-  /** Lets so many looks of every agent pass. */
+  /** Lets this many polls of every agent pass. */
   readonly looks: (count: number) => Effect.Effect<void>
   /** Runs a command against the agent beside a node; `far` unless said otherwise. */
   readonly run: (args: ReadonlyArray<string>, node?: string) => Effect.Effect<Ran>
 }
 
-/** Time between two looks: the default. */
+/** Time between two polls: the default. */
 const interval = "90 seconds"
 
 /** Starts an agent beside each node; they end with the scope. */
@@ -97,7 +97,7 @@ export const startFleet = Effect.fnUntraced(
         node: { id: node, stateFolder, advertise: `http://${node}`, zone: node === "far" ? "remote" : "home" },
         api: { ops: "127.0.0.1:0" },
         membership: {
-          // Slow beats make hours pass quickly; a look is slower still.
+          // Slow heartbeats make hours pass quickly; a poll is slower still.
           interval: "20s",
           deadAfter: "80s",
           peers: nodes.map((id) => ({ id, address: `http://${id}` }))
@@ -143,7 +143,7 @@ export const startFleet = Effect.fnUntraced(
     } satisfies Fleet
   },
   Effect.provideService(References.MinimumLogLevel, "None"),
-  // Chance that shifts nothing: looks are on time.
+  // Chance that shifts nothing: polls are on time.
   Effect.provideService(Random.Random, { nextDoubleUnsafe: () => 0.5, nextIntUnsafe: () => 0 })
 )
 

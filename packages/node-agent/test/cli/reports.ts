@@ -1,4 +1,4 @@
-/** One report of each kind, as an agent in some trouble would give it. */
+/** One report of each kind, as an agent with some problems would give it. */
 import { PlacementDecision } from "@coterie/locality"
 import { Schema } from "effect"
 

@@ -13,7 +13,7 @@ describe("a watched loop", () => {
     ])
     assert.isFalse(judgeLiveness([moved], 0, 130_001)[1]?.ok)
   })
-  it("is not kept alive by being looked at", () => {
+  it("is not kept alive by being polled", () => {
     const moved = seeLoop(beat, 4, 100_000)
     assert.strictEqual(seeLoop(moved, 4, 200_000).movedAtMillis, 100_000)
     assert.strictEqual(seeLoop(moved, 5, 200_000).movedAtMillis, 200_000)
@@ -22,14 +22,11 @@ describe("a watched loop", () => {
     assert.isTrue(judgeLiveness([beat], 0, 30_000)[1]?.ok)
     assert.isFalse(judgeLiveness([beat], 0, 30_001)[1]?.ok)
   })
-  it("that is fast may be silent for as long as the event loop may lag", () => {
-    assert.strictEqual(watchLoop("fast", { intervalMillis: 10, stepMillisMax: 0 }, 0).silenceMillisMax, 5_000)
+  it("that is fast may be idle for as long as the event loop may lag", () => {
+    assert.strictEqual(watchLoop("fast", { intervalMillis: 10, stepMillisMax: 0 }, 0).idleMillisMax, 5_000)
   })
   it("may wait for somebody else for as long as one step may take", () => {
-    assert.strictEqual(
-      watchLoop("slow", { intervalMillis: 90_000, stepMillisMax: 75_000 }, 0).silenceMillisMax,
-      345_000
-    )
+    assert.strictEqual(watchLoop("slow", { intervalMillis: 90_000, stepMillisMax: 75_000 }, 0).idleMillisMax, 345_000)
   })
 })
 

@@ -2,11 +2,11 @@ import { assert, describe, it } from "@effect/vitest"
 
 import { etaMillis, notePace, type Pace } from "../../src/core/pace.ts"
 
-/** Looks at [time in s, what is left]. */
-const after = (...looks: ReadonlyArray<readonly [number, number]>): number | undefined => {
+/** Each sample is [time in s, what is left]. */
+const after = (...samples: ReadonlyArray<readonly [number, number]>): number | undefined => {
   let pace: Pace | undefined
   let now = 0
-  for (const [seconds, count] of looks) {
+  for (const [seconds, count] of samples) {
     now = 1000 * seconds
     pace = notePace(pace, count, now)
   }

@@ -43,7 +43,7 @@ export class DevProcess implements AsyncDisposable {
   /** Waits for a line after those that were waited for before. */
   async line(pattern: RegExp, millis = 30_000): Promise<ReadonlyArray<string>> {
     const found: Array<RegExpMatchArray> = []
-    const look = (): boolean => {
+    const poll = (): boolean => {
       for (; found.length === 0 && this.read < this.stdout.length; this.read += 1) {
         const match = (this.stdout[this.read] ?? "").match(pattern)
         if (match !== null) found.push(match)
@@ -51,7 +51,7 @@ export class DevProcess implements AsyncDisposable {
       return found.length > 0
     }
     const seen = () => [...this.stdout, ...this.stderr].join("\n")
-    await until(look, millis, () => `no line ${pattern} in\n${seen()}`)
+    await until(poll, millis, () => `no line ${pattern} in\n${seen()}`)
     return found[0] ?? [""]
   }
 

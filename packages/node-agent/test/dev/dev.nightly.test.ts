@@ -10,8 +10,8 @@ import { answers, DevProcess, until } from "./DevProcess.ts"
 
 /** Whether all APIs of the demo are gone within a moment. */
 const nodesEnd = async (urls: ReadonlyArray<string>): Promise<boolean> => {
-  const silent = async () => !(await Promise.all(urls.map(answers))).includes(true)
-  await until(silent, 5000, () => `nodes still listen at ${urls.join(", ")}`)
+  const areUnreachable = async () => !(await Promise.all(urls.map(answers))).includes(true)
+  await until(areUnreachable, 5000, () => `nodes still listen at ${urls.join(", ")}`)
   return urls.length >= 5
 }
 

@@ -42,9 +42,9 @@ const startThree = Effect.gen(function* () {
   return { agents, leader }
 })
 
-/** Looks until there is something, for a minute at most. */
-const until = <A, E, R>(look: Effect.Effect<A | undefined, E, R>) =>
-  look.pipe(
+/** Polls until there is something, for a minute at most. */
+const until = <A, E, R>(poll: Effect.Effect<A | undefined, E, R>) =>
+  poll.pipe(
     Effect.filterOrFail(
       (found) => found !== undefined,
       () => "not yet"

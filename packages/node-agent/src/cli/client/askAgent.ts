@@ -7,7 +7,7 @@ import { CliFailure, exitCode } from "../exit.ts"
 import { Endpoint, Timeout } from "../options.ts"
 import { note } from "../print/output.ts"
 import { printable } from "../print/table.ts"
-import { codeOf, explainSilence } from "./explainSilence.ts"
+import { codeOf, explainNoResponse } from "./explainNoResponse.ts"
 
 /** A client of one group of routes: to load and prepare all of them would take longer than the answer. */
 const clientOf = <Group extends HttpApiGroup.Constraint>(routes: Group) =>
@@ -56,7 +56,7 @@ export const ask = Effect.fnUntraced(function* <
   const nothingAnswers = (yield* NothingAnswers)(endpoint)
   return yield* question(agent).pipe(
     Effect.catchIf(
-      // The question may have worded it itself.
+      // `question` may already have turned its error into a message for the user.
       (error): error is E => !(error instanceof CliFailure),
       (error) =>
         Effect.flatMap(problemOf(error), (problem) => Effect.fail(problem ?? explain(error, endpoints, nothingAnswers)))
@@ -130,7 +130,7 @@ const explain = (
   const url = error instanceof HttpClientError.HttpClientError ? error.request.url : ""
   const endpoint = endpoints.find((one) => url.startsWith(one.replace(/\/?$/, "/"))) ?? endpoints.join(" or ")
   if (error instanceof HttpClientError.HttpClientError && error.reason._tag === "TransportError")
-    return unreachable(explainSilence(endpoint, error.request.method, codeOf(error.reason.cause)) ?? nothingAnswers)
+    return unreachable(explainNoResponse(endpoint, error.request.method, codeOf(error.reason.cause)) ?? nothingAnswers)
   // The listener answers so until its routes are mounted.
   if (error instanceof HttpClientError.HttpClientError && error.response?.status === 503)
     return unreachable(`the agent at ${endpoint} is starting or stopping; try again in a moment`)

@@ -3,7 +3,7 @@ import { Deferred, Duration, Effect } from "effect"
 import { HttpClient, type HttpClientError, HttpClientRequest, type HttpClientResponse } from "effect/http"
 
 import { note } from "../print/output.ts"
-import { codeOf, tlsProblem } from "./explainSilence.ts"
+import { codeOf, tlsProblem } from "./explainNoResponse.ts"
 
 /** An agent that has failed its probe. The higher its rank, the more its own error tells the user. */
 interface Unfit {

@@ -13,7 +13,7 @@ type TypeOf<All extends Cases> = { [Name in keyof All]: Schema.Struct.Type<All[N
 type EncodedOf<All extends Cases> = { [Name in keyof All]: Schema.Struct.Encoded<All[Name]> }[keyof All]
 
 /**
- * A case as code sees it: every key can be read and replaced without a look at the tag, and those of other cases are
+ * A case as code sees it: every key can be read and replaced without checking the tag, and those of other cases are
  * undefined.
  */
 type Readable<Case, All> = { readonly [Key in keyof Case]: Exclude<ValueOf<All, Key>, undefined> } & {

@@ -86,8 +86,8 @@ const got = (schema: Schema.Top, tree: SourceTree, path: Path, message: string):
 }
 
 /**
- * Full-width letters, ligatures and the like look nearly as those that are meant; and in names, ü does not count as a
- * letter.
+ * Full-width letters, ligatures and the like are easily mistaken for plain letters. In names, ü does not count as a
+ * letter either.
  */
 const inPlainLetters = (value: unknown, message: string): string => {
   if (typeof value !== "string") return ""

@@ -6,7 +6,7 @@
 
 /** A character that cannot be meant where it is. */
 export interface StrayCharacter {
-  /** Its index in the text that was looked at. */
+  /** Its index in the text that was searched. */
   readonly offset: number
   /** What it is, and what to do about it. */
   readonly message: string

@@ -1,8 +1,8 @@
 /**
  * Reads a YAML 1.2 (or JSON) file into values with positions.
  *
- * What the file may hold is bounded before it is looked at: number of values, depth, and no aliases, which could
- * multiply it.
+ * What the file may hold is bounded before it is decoded: number of values, depth, and no aliases, which could multiply
+ * it.
  */
 import { Predicate, type Schema } from "effect"
 import {

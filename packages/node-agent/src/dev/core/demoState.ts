@@ -236,8 +236,8 @@ export const whyFirstLeaderNotMeasured = (state: DemoState): string | undefined 
 
 /** Why the demo is not done yet, or undefined when its leader is well placed and measured. */
 export const whyNotPlaced = (state: DemoState): string | undefined => {
-  const silent = state.nodes.find(({ id }) => !reportingNodes(state).some((node) => node.id === id))
-  if (silent !== undefined) return `${silent.id} has not reported`
+  const unreported = state.nodes.find(({ id }) => !reportingNodes(state).some((node) => node.id === id))
+  if (unreported !== undefined) return `${unreported.id} has not reported`
   const doubt = reportingNodes(state).flatMap(({ id, status }) =>
     status.members
       .filter((member) => member.state !== "alive")

@@ -1,4 +1,4 @@
-/** What a visitor can do to the nodes of the demo, and what the page is told of it. */
+/** What a visitor can do to the nodes of the demo, and what the web UI is told of it. */
 import type { DemoNode, DemoState, Fault } from "./demoState.ts"
 import type { Latencies } from "./latencies.ts"
 import { percentile } from "./percentile.ts"
@@ -17,7 +17,7 @@ export const linksOf = (self: string, latencies: Latencies, nodes: ReadonlyArray
   }
 }
 
-/** What the page shows of the demo itself. */
+/** What the web UI shows of the demo itself. */
 export interface ShowroomReport {
   readonly nodes: ReadonlyArray<{ readonly id: string; readonly faults: ReadonlyArray<Fault> }>
   /**

@@ -8,7 +8,7 @@ import { linksOf } from "../core/faults.ts"
 import type { Latencies } from "../core/latencies.ts"
 import type { NodeFleet } from "./nodeFleet.ts"
 
-interface Reach {
+interface FaultTargets {
   readonly fleet: NodeFleet
   readonly latencies: Latencies
   readonly stateFolder: string
@@ -18,11 +18,11 @@ interface Reach {
   readonly revive: (node: string) => Effect.Effect<void>
 }
 
-/** Returns what begins or ends a fault. Calls take turns, and repeating one changes nothing. */
-export const makeSetFault = Effect.fnUntraced(function* (reach: Reach) {
-  const { fleet, latencies, record, revive, state, stateFolder } = reach
+/** Returns what begins or ends a fault. Calls run one at a time, and repeating one changes nothing. */
+export const makeSetFault = Effect.fnUntraced(function* (targets: FaultTargets) {
+  const { fleet, latencies, record, revive, state, stateFolder } = targets
   const files = yield* FileSystem.FileSystem
-  const turns = yield* Semaphore.make(1)
+  const lock = yield* Semaphore.make(1)
   const busyShards = new Map<string, ReadonlyArray<number>>()
 
   const tellConditions = Effect.flatMap(state, ({ nodes }) =>
@@ -53,5 +53,5 @@ export const makeSetFault = Effect.fnUntraced(function* (reach: Reach) {
     if (fault !== "killed") yield* set(node, fault, isOn)
     else yield* isOn ? Effect.andThen(fleet.kill(node), set(node, "stopped", false)) : revive(node)
     yield* tellConditions
-  }, Semaphore.withPermit(turns))
+  }, Semaphore.withPermit(lock))
 })

@@ -8,7 +8,7 @@ export interface WriteReport {
   readonly failure: string | undefined
 }
 
-/** Longer than a node itself waits, so that its reason is heard. */
+/** Exceeds the node's own timeout, so that the caller gets the node's error instead of ours. */
 const writeTimeout = Duration.seconds(10)
 
 /** No writes yet; requests are numbered from 1. */
@@ -21,9 +21,9 @@ export const makePendingWrites = () => {
       const request = (requests += 1)
       const ended = yield* Deferred.make<WriteReport>()
       pending.set(request, { node, ended })
-      const silence = { millis: Duration.toMillis(writeTimeout), failure: `${node} did not answer` }
+      const timedOut = { millis: Duration.toMillis(writeTimeout), failure: `${node} did not answer` }
       return yield* Effect.andThen(send(request), Deferred.await(ended)).pipe(
-        Effect.timeoutOrElse({ duration: writeTimeout, orElse: () => Effect.succeed(silence) }),
+        Effect.timeoutOrElse({ duration: writeTimeout, orElse: () => Effect.succeed(timedOut) }),
         Effect.ensuring(Effect.sync(() => pending.delete(request)))
       )
     }),

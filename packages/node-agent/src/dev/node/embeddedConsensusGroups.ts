@@ -83,7 +83,7 @@ const asEngine = (
 const probe = Effect.fn("EmbeddedConsensusGroups.probe")(function* (embedded: Embedded, replica: string) {
   if (!embedded.voters.includes(replica)) return yield* new UnknownTarget({ target: replica })
   if (replica === embedded.election.self) return Duration.zero
-  return yield* embedded.ping(replica).pipe(Effect.mapError((error) => silence(embedded, error)))
+  return yield* embedded.ping(replica).pipe(Effect.mapError((error) => reasonOfCall(embedded, error)))
 })
 
 const reachability = Effect.fn("EmbeddedConsensusGroups.reachability")(function* (embedded: Embedded) {
@@ -104,7 +104,7 @@ const transfer = (embedded: Embedded, status: Effect.Effect<GroupStatus>, wish: 
   transferLeadership(
     {
       read: Effect.map(status, (now) => ({ status: now })),
-      probe: Effect.mapError(embedded.ping(wish.target), (error) => silence(embedded, error)),
+      probe: Effect.mapError(embedded.ping(wish.target), (error) => reasonOfCall(embedded, error)),
       send: () =>
         Effect.match(embedded.election.transfer(wish.target), {
           onSuccess: () => undefined,
@@ -116,7 +116,7 @@ const transfer = (embedded: Embedded, status: Effect.Effect<GroupStatus>, wish: 
     wish
   ).pipe(Effect.withSpan("EmbeddedConsensusGroups.transferLeadership"))
 
-const silence = ({ options }: Embedded, { kind, message }: CallFailed): Reason =>
+const reasonOfCall = ({ options }: Embedded, { kind, message }: CallFailed): Reason =>
   kind === "timeout"
     ? new TimedOut({ afterMillis: Duration.toMillis(options.answerTimeout) })
     : new Unavailable({ detail: message })

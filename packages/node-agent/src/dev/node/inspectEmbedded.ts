@@ -52,15 +52,16 @@ const readingOf = (name: string, answers: ReadonlyArray<Answer>): EngineReading 
     .toSorted((a, b) => b.term - a.term)
   const leader = newest?.leader ?? undefined
   const written = answers.find(({ voter }) => voter === leader)?.state?.index ?? 0
-  const copyOf = ({ state, voter: member }: Answer): ReplicaCopy => {
-    const copy = { member, canLead: true }
-    if (state === undefined) return { ...copy, state: "down" }
-    if ((state.leader ?? undefined) !== leader) return { ...copy, state: "cutOff", follows: state.leader ?? undefined }
-    return { ...copy, state: written - state.index > lagMax ? "behind" : "current" }
+  const replicaOf = ({ state, voter: member }: Answer): ReplicaCopy => {
+    const replica = { member, canLead: true }
+    if (state === undefined) return { ...replica, state: "down" }
+    if ((state.leader ?? undefined) !== leader)
+      return { ...replica, state: "cutOff", follows: state.leader ?? undefined }
+    return { ...replica, state: written - state.index > lagMax ? "behind" : "current" }
   }
   return {
     members: answers.map(({ silence, voter }) => ({ name: voter, silence })),
-    groups: [{ kind: "group", name, rule: "quorum", leader, copies: answers.map(copyOf) }],
+    groups: [{ kind: "group", name, rule: "quorum", leader, copies: answers.map(replicaOf) }],
     findings: [],
     unchecked: []
   }

@@ -2,7 +2,7 @@
 import type { ClusterKeyring } from "@coterie/membership"
 import { Context } from "effect"
 
-/** Lists and changes the keys everywhere. Provided only while all traffic between peers is sealed. */
+/** Lists and changes the keys everywhere. Provided only while all traffic between peers is encrypted. */
 export class Keyring extends Context.Service<Keyring, ClusterKeyring>()(
   "@coterie/node-agent/features/keyring/Keyring"
 ) {}

@@ -48,9 +48,9 @@ export const failWithoutStore = Effect.fnUntraced(function* (
   timeout: Duration.Duration
 ) {
   const stepMillis = 100
-  for (let silentMillis = 0; silentMillis < Duration.toMillis(timeout);) {
+  for (let unreachableMillis = 0; unreachableMillis < Duration.toMillis(timeout);) {
     yield* Effect.sleep(stepMillis)
-    silentMillis = (yield* quorum).present ? 0 : silentMillis + stepMillis
+    unreachableMillis = (yield* quorum).present ? 0 : unreachableMillis + stepMillis
   }
   const detail = `calls to the store have failed for ${Duration.format(timeout)}, so the command was not run`
   return yield* new CliFailure({ code: exitCode.unreachable, detail })

@@ -43,7 +43,7 @@ export type Report =
   /** Some descendants have outlived SIGKILL. */
   | { readonly kind: "survived"; readonly detail: string }
 
-/** How often the watchdog looks for descendants that are ending. */
+/** How often the watchdog checks for descendants that are ending. */
 const pollMillis = 25
 
 let leaseEndMillis = 0
@@ -87,7 +87,7 @@ const stop = (signal: NodeJS.Signals, withinMillis: number) => {
   command.descendants.signal(signal, "SIGCONT")
 }
 
-const look = () => {
+const poll = () => {
   clearTimeout(timer)
   if (command === undefined) return
   const { descendants } = command
@@ -97,10 +97,10 @@ const look = () => {
   }
   if (!hasKilled && now() >= Math.min(leaseEndMillis, stopEndMillis)) {
     hasKilled = true
-    void descendants.kill().then((detail) => (detail === undefined ? look() : end({ kind: "survived", detail })))
+    void descendants.kill().then((detail) => (detail === undefined ? poll() : end({ kind: "survived", detail })))
   }
   if (code !== undefined && descendants.areGone()) return end({ kind: "ended", code, wasCut })
-  timer = setTimeout(look, stopEndMillis === Infinity ? leaseEndMillis - warningMillis - now() : pollMillis)
+  timer = setTimeout(poll, stopEndMillis === Infinity ? leaseEndMillis - warningMillis - now() : pollMillis)
 }
 
 const run = (order: Extract<Order, { kind: "run" }>) => {
@@ -123,7 +123,7 @@ const run = (order: Extract<Order, { kind: "run" }>) => {
     code = status ?? 128 + constants.signals[signal ?? "SIGKILL"]
     // Its descendants must not outlive the lease either.
     stop("SIGTERM", handOverMillis)
-    look()
+    poll()
   })
 }
 
@@ -132,12 +132,12 @@ process.title = "lead-watchdog"
 for (const signal of ["SIGTERM", "SIGINT", ...passedOn, ...ignored]) process.on(signal, () => {})
 keepDebuggerClosed()
 
-process.on("disconnect", look)
+process.on("disconnect", poll)
 process.on("message", (order: Order) => {
   if (order.kind === "run") run(order)
   else if (order.kind === "renewed") leaseEndMillis = order.killAtMillis
   else if (order.kind === "lost") leaseEndMillis = Math.min(leaseEndMillis, now() + warningMillis)
   else if (order.kind === "pass") pass(order.signal, order.toGroup)
   else stop(order.signal, handOverMillis)
-  look()
+  poll()
 })

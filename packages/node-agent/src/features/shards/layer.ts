@@ -69,7 +69,7 @@ const openDirectory = Effect.fnUntraced(function* (config: RuntimeConfig) {
 
 /**
  * Refuses a pin that would have no effect, so that a wrong name is reported immediately. The shard must exist, and the
- * node must run shards of its space.
+ * node must run shards of its kind.
  */
 const checkShardPin = Effect.fnUntraced(function* (
   shards: ShardDirectory["Service"] | undefined,
@@ -110,8 +110,8 @@ const noDirectory: ShardDirectory["Service"] = {
 
 /** The shards that a member's own process runs, by name. */
 const shardsOn = Effect.fnUntraced(function* (directory: ShardDirectory["Service"], member: string) {
-  const spaces = yield* Effect.orElseSucceed(directory.spaces, () => [])
-  return spaces.flatMap((space) => workloadsOf(space, member))
+  const kinds = yield* Effect.orElseSucceed(directory.spaces, () => [])
+  return kinds.flatMap((kind) => workloadsOf(kind, member))
 })
 
 /** The shards that no other process could run. A new coordinator may not have heard from all processes yet. */
@@ -121,10 +121,10 @@ const shardsNeeding = Effect.fnUntraced(function* (
   leaving: ReadonlySet<string>
 ) {
   const read = Effect.orElseSucceed(directory.spaces, () => [])
-  let spaces = yield* read
-  for (let polls = 0; polls < 15 && spaces.some(({ collectingMs }) => collectingMs !== undefined); polls++)
-    spaces = yield* Effect.delay(read, "200 millis")
-  const names = spaces.flatMap(({ name, processes }) => {
+  let kinds = yield* read
+  for (let polls = 0; polls < 15 && kinds.some(({ collectingMs }) => collectingMs !== undefined); polls++)
+    kinds = yield* Effect.delay(read, "200 millis")
+  const names = kinds.flatMap(({ name, processes }) => {
     const takers = processes.filter(
       ({ capacity, condition, isFailing, node }) =>
         capacity > 0 && (node === member || (condition !== "suspect" && isFailing !== true && !leaving.has(node)))

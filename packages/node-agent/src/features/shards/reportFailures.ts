@@ -39,7 +39,7 @@ export const reportFailures = Effect.fnUntraced(function* (directory: ShardDirec
   const { members } = yield* Membership
   const { election } = yield* AgentElection
   let hasSeenShards = false
-  const readSpaces = Effect.gen(function* () {
+  const readShardKinds = Effect.gen(function* () {
     if (election === undefined || (yield* election.leadership).leader === undefined) return undefined
     return yield* directory.spaces
   }).pipe(
@@ -52,13 +52,13 @@ export const reportFailures = Effect.fnUntraced(function* (directory: ShardDirec
   )
   /** Undefined without a response of the coordinator. */
   const check = Effect.gen(function* () {
-    const spaces = yield* readSpaces
-    if (spaces === undefined) return undefined
-    hasSeenShards = spaces.length > 0
+    const shardKinds = yield* readShardKinds
+    if (shardKinds === undefined) return undefined
+    hasSeenShards = shardKinds.length > 0
     if (!hasSeenShards) return { findings: [], isHidden: undefined }
     const { kinds, unread } = yield* readEntities
     return {
-      findings: [...applyRules(shardsRules, spaces), ...applyRules(entityRules, kinds)],
+      findings: [...applyRules(shardsRules, shardKinds), ...applyRules(entityRules, kinds)],
       unchecked: uncheckedEntities(unread),
       isHidden: isAmongUnread(unread)
     }

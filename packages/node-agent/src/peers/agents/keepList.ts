@@ -99,7 +99,7 @@ export const keepList = Effect.fnUntraced(function* (config: RuntimeConfig) {
   let kept = yield* start(path, configured)
   const own = yield* SubscriptionRef.make(Core.ownList(part, kept, isFounder))
   const current = () => SubscriptionRef.getUnsafe(own)
-  const turn = yield* Semaphore.make(1)
+  const lock = yield* Semaphore.make(1)
   const change = Effect.fnUntraced(
     function* (next: (before: Core.KeptList) => Core.KeptList) {
       const after = next(kept ?? { folder: randomUUID(), configured, version: 0 })
@@ -108,7 +108,7 @@ export const keepList = Effect.fnUntraced(function* (config: RuntimeConfig) {
       if (after.version > current().version) yield* SubscriptionRef.set(own, Core.ownList(part, after, isFounder))
       return after
     },
-    turn.withPermits(1),
+    lock.withPermits(1),
     Effect.uninterruptible
   )
   const record = (flag: keyof Core.Appointment) =>

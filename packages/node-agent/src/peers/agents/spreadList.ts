@@ -170,8 +170,8 @@ const followList = (agents: KeptAgents, heartbeats: Heartbeats["Service"]) =>
 
 /**
  * An agent that needs a change asks all voters, or all peers where there are none, since it may not know the leader.
- * Any other agent calls those that seem silent: with different lists, two agents may refuse each other's heartbeats.
- * While most voters are gone, other members are asked too, because the votes may have moved.
+ * Any other agent calls those that seem unreachable: with different lists, two agents may refuse each other's
+ * heartbeats. While most voters are gone, other members are asked too, because the votes may have moved.
  */
 const keepInTouch = Effect.fnUntraced(function* (
   agents: KeptAgents,

@@ -28,7 +28,7 @@ export const missingLeader = Effect.fnUntraced(function* (gone: ReadonlyArray<{ 
   const { election, leaderlessMillis } = yield* AgentElection
   if (election === undefined) return undefined
   const { alive, needed, present } = yield* quorumNow(election)
-  const patienceMillis = electionMillis({
+  const timeoutMillis = electionMillis({
     leaseMillis: Duration.toMillis(config.election.lease),
     heartbeatMillis: Duration.toMillis(config.membership.interval)
   })
@@ -37,7 +37,7 @@ export const missingLeader = Effect.fnUntraced(function* (gone: ReadonlyArray<{ 
     ({ id, state }) => state === "alive" && hasVote(config, id)
   )
   const isMajorityRunning = !electsByStore(config) && running.length >= needed
-  if ((present || isMajorityRunning) && (yield* leaderlessMillis) <= patienceMillis) return undefined
+  if ((present || isMajorityRunning) && (yield* leaderlessMillis) <= timeoutMillis) return undefined
   return {
     alive,
     needed,

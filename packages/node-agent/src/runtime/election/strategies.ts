@@ -144,12 +144,12 @@ const markFounder = (agents: KeptAgents): Layer.Layer<never, never, Election> =>
     Effect.gen(function* () {
       const { explain, self } = yield* Election
       // Its own bid does not count: a voter with an empty directory may bid before it hears of a stored list.
-      const look = Effect.flatMap(explain, ({ members }) =>
+      const poll = Effect.flatMap(explain, ({ members }) =>
         mayBecomeFounder(agents) && members.some(({ grants, id }) => id === self && grants === true)
           ? agents.becomeFounder
           : Effect.void
       )
-      yield* look.pipe(
+      yield* poll.pipe(
         Effect.tapError(({ message }) => Effect.logWarning(message)),
         Effect.retry(Schedule.spaced("1 minute")),
         Effect.repeat({ while: () => mayBecomeFounder(agents), schedule: Schedule.spaced("200 millis") }),

@@ -21,8 +21,8 @@ export type HealthReport = typeof HealthReport.Type
 export const DrainReport = Schema.Struct({
   schema: Schema.Literal("drain/v1"),
   /**
-   * `draining`: not ready, and load balancers are still looking away; `drained`: they had `drain.readinessDelay` to do
-   * so.
+   * `draining`: not ready, and load balancers may not have noticed yet; `drained`: they have had `drain.readinessDelay`
+   * to notice.
    */
   state: Schema.Literals(["serving", "draining", "drained"]),
   /** Time since the drain began. */

@@ -26,7 +26,7 @@ export const makeReloader = Effect.fnUntraced(function* (features: ReadonlyArray
   let running = yield* read
   const reloadable = reloadableKeys(features, running.config)
   const parts: Array<PrepareReload<RuntimeConfig>> = []
-  const turn = yield* Semaphore.make(1)
+  const lock = yield* Semaphore.make(1)
   let lastFailure: ReloadFailed | undefined
 
   /** Reads until two readings agree, so that it does not mix the files of before and after a deployment. */
@@ -70,7 +70,7 @@ export const makeReloader = Effect.fnUntraced(function* (features: ReadonlyArray
     }).pipe(
       Effect.tapError((failure) => Effect.sync(() => void (lastFailure = failure))),
       Effect.scoped,
-      turn.withPermits(1)
+      lock.withPermits(1)
     )
   }
   return { config: running.config, origins: running.origins, reloader }

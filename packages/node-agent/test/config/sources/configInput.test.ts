@@ -33,7 +33,7 @@ describe("a configuration in code", () => {
     })
   )
 
-  it.effect("can be read and changed without a look at the kind of the engine", () =>
+  it.effect("can be read and changed without checking the kind of the engine", () =>
     Effect.gen(function* () {
       const backend: { kind: "rqlite" | "etcd" | "nats"; url?: string } = {
         kind: "etcd",

@@ -7,7 +7,7 @@ describe("whether the leader is well placed", () => {
   it.for([
     ["nothing has happened", [], "a has not reported"],
     ["nobody decided", story.before, "the agent of the leader e has not decided anything yet"],
-    ["the new leader has not looked", story.moved, "the agent of the leader a has not decided anything yet"],
+    ["the new leader has not decided", story.moved, "the agent of the leader a has not decided anything yet"],
     ["a node died", [...story.placed, { _tag: "Died", node: "b", lastWords: "" }], "b has not reported"],
     [
       "nodes disagree",

@@ -9,7 +9,7 @@ import { scheduledRun } from "../../../src/features/lead/scheduledRun.ts"
 const lease = Duration.seconds(10)
 
 /** Answers no read of the lease. A read of the job's record takes `delay`. */
-const silentStore = (delay) =>
+const unreachableStore = (delay) =>
   Layer.effect(
     LeaseStore,
     Effect.map(LeaseStore, (store) => ({
@@ -20,7 +20,7 @@ const silentStore = (delay) =>
   ).pipe(Layer.provide(LeaseStore.layerMemory))
 
 for (const delay of ["0 seconds", "3 seconds"])
-  it.effect(`--period gives a silent store a little over one lease, when each look takes ${delay}`, () =>
+  it.effect(`--period gives an unreachable store a little over one lease, when each poll takes ${delay}`, () =>
     Effect.gen(function* () {
       const run = yield* scheduledRun("backup", Duration.seconds(1), makeTickLease("backup", lease))
       const waiting = yield* Effect.forkChild(Effect.timed(Effect.flip(run(Effect.never))))
@@ -31,7 +31,7 @@ for (const delay of ["0 seconds", "3 seconds"])
       assert.isAbove(Duration.toSeconds(took), 10)
       assert.isAtMost(Duration.toSeconds(took), 14)
     }).pipe(
-      Effect.provide(Layer.provideMerge(LeaseElection.layer({ self: "a", ttl: lease }), silentStore(delay))),
+      Effect.provide(Layer.provideMerge(LeaseElection.layer({ self: "a", ttl: lease }), unreachableStore(delay))),
       Effect.provideService(References.MinimumLogLevel, "None")
     )
   )

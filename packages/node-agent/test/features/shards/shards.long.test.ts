@@ -158,7 +158,7 @@ describe("coterie shards and coterie shard", () => {
     assert.match(describeCollecting({ collectingMs: 4200 }).join(), /is new .* up to 4\.2s more; .* missing/)
   })
 
-  it("say when shards may not run: without an owner, or at one that is silent", () => {
+  it("say when shards may not run: without an owner, or at one that is unreachable", () => {
     const processes = [
       { condition: "active", shards: 4 },
       { condition: "suspect", shards: 3 }

@@ -22,7 +22,7 @@ const noticesAt = (agent: Context.Context<AgentServices>, kind: string) =>
     (found) => found.length > 0
   )
 
-const troublesAt = (agent: Context.Context<Status>) => findTroubles(agent)
+const problemsAt = (agent: Context.Context<Status>) => findTroubles(agent)
 
 describe("a node that is not let in", () => {
   it.live("is told of where it was refused, and tells itself why it cannot join", () =>
@@ -42,8 +42,8 @@ describe("a node that is not let in", () => {
         /^this node cannot join: 127\.0\.0\.1:1: the other side refused: unknown_key; both nodes need a common key/
       )
       // What `coterie status` says, at a member too.
-      yield* eventually(troublesAt(stranger), ([first]) => first === failed?.reason)
-      yield* eventually(troublesAt(member), (problems) =>
+      yield* eventually(problemsAt(stranger), ([first]) => first === failed?.reason)
+      yield* eventually(problemsAt(member), (problems) =>
         problems.some((said) => said.startsWith("n3 at 127.0.0.1 was refused (unknown_key)"))
       )
     }).pipe(Effect.provide(Logger.layer([])))

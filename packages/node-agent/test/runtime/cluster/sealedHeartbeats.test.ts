@@ -83,8 +83,8 @@ describe("agents on heartbeats with keys", () => {
       const keys = [newSwimKey()]
       const { n1, n2, peers } = yield* startPair({ n1: { keys }, n2: {} })
       yield* eventually(statesOf(n1), (states) => states === "alive dead")
-      yield* eventually(findTroubles(n1.services), ([trouble = ""]) =>
-        trouble.startsWith("agent n2 is running but rejects this agent's messages; give both agents a common key")
+      yield* eventually(findTroubles(n1.services), ([problem = ""]) =>
+        problem.startsWith("agent n2 is running but rejects this agent's messages; give both agents a common key")
       )
       const goodbye = { _tag: "Goodbye", protocol: 1, cluster: "test", from: "n2", instance: "0".repeat(16) }
       const answer = yield* Effect.promise(async () => {

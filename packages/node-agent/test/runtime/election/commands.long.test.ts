@@ -81,7 +81,7 @@ const ledByN1 =
 
 describe("leadership of three agents", () => {
   it.effect(
-    "is explained by the leader wherever it is asked, and by others while the leader is silent",
+    "is explained by the leader wherever it is asked, and by others while the leader is unreachable",
     ledByN1(function* ({ coterie, cutOff }) {
       const { out } = yield* coterie("n2", "why leader")
       for (const line of [/^leader +n1$/m, /^source +n1$/m, /^lease +[\d.]+m?s left$/m, /^n1 \* +granted +leads /m])

@@ -84,11 +84,11 @@ const none = "-"
 /** Nodes that are named in a cell; the rest is counted. */
 const namesMax = 5
 
-/** One line for each key: who seals with it, who holds it, who does not; below them who did not answer. */
+/** One line for each key: which members encrypt with it, hold it or lack it. Unreachable members follow. */
 export const describeKeyring = ({ rings }: KeyringReport, paint: Paint): ReadonlyArray<string> => {
   const answered = rings.filter(({ keys }) => keys !== undefined)
-  const holders = (keyId: string, isSealing: boolean) =>
-    answered.filter(({ keys = [] }) => keys.some((key) => key.keyId === keyId && (key.primary || !isSealing)))
+  const holders = (keyId: string, mustBePrimary: boolean) =>
+    answered.filter(({ keys = [] }) => keys.some((key) => key.keyId === keyId && (key.primary || !mustBePrimary)))
   const keyIds = [...new Set(answered.flatMap(({ keys = [] }) => keys.map(({ keyId }) => keyId)))]
   return [
     ...tableLines(

@@ -20,11 +20,11 @@ export const copyHeadings = ({ copies }: ShardSpace): ReadonlyArray<string> =>
 
 /** The cells of one process under those headings. */
 export const copyCells = (
-  space: ShardSpace,
+  kind: ShardSpace,
   { copies, zone = "-" }: typeof ShardProcess.Type,
   paint: Paint
 ): ReadonlyArray<string> => {
-  if (space.copies === undefined) return []
+  if (kind.copies === undefined) return []
   const counts = (["warm", "behind", "loading", "waiting", "failing"] as const).flatMap((state) => {
     const count = copies?.[state] ?? 0
     return count === 0 ? [] : paintState(state, `${count} ${state}`, paint)

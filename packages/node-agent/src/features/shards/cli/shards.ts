@@ -24,9 +24,9 @@ const askShards = <A, E extends { readonly _tag: string; readonly message: strin
 
 /** `coterie shards`: the processes of every name; with a name each of its shards, or the hottest. */
 export const showShards = Effect.fnUntraced(function* (name: Option.Option<string>, isHot: boolean) {
-  if (Option.isNone(name) && !isHot) return yield* showSpaces
-  const space = Option.isSome(name) ? name.value : yield* onlySpace
-  const listed = yield* isHot ? listHottest(space) : listAll(space)
+  if (Option.isNone(name) && !isHot) return yield* showKinds
+  const kind = Option.isSome(name) ? name.value : yield* onlyKind
+  const listed = yield* isHot ? listHottest(kind) : listAll(kind)
   const report = { schema: "shard-list/v1" as const, ...listed }
   yield* printReport(ShardListReport, report, (paint) => [
     ...describeCollecting(listed.space),
@@ -34,22 +34,22 @@ export const showShards = Effect.fnUntraced(function* (name: Option.Option<strin
   ])
 })
 
-const showSpaces = Effect.gen(function* () {
+const showKinds = Effect.gen(function* () {
   const report = yield* askShards((agent) => agent.shards.spaces())
   yield* printReport(ShardsReport, report, (paint) =>
-    report.spaces.flatMap((space, index) => [
+    report.spaces.flatMap((kind, index) => [
       ...(index === 0 ? [] : [""]),
-      ...describeSpace(space, paint),
-      ...describeFailing(space, paint),
-      ...describeWaits(space, paint),
+      ...describeKind(kind, paint),
+      ...describeFailing(kind, paint),
+      ...describeWaits(kind, paint),
       "",
-      ...describeArrivals(space.arrivals, paint)
+      ...describeArrivals(kind.arrivals, paint)
     ])
   )
   if (report.spaces.length === 0) yield* note("no process runs shards, or none has reported to a new coordinator yet")
 })
 
-const onlySpace = Effect.gen(function* () {
+const onlyKind = Effect.gen(function* () {
   const { spaces } = yield* askShards((agent) => agent.shards.spaces())
   const [first, second] = spaces
   if (first !== undefined && second === undefined) return first.name
@@ -63,17 +63,17 @@ const onlySpace = Effect.gen(function* () {
 /** How many of the hottest shards are shown. */
 const hotMax = 20
 
-const listHottest = (space: string) =>
-  askShards((agent) => agent.shards.list({ params: { space }, query: { order: "hottest", limit: hotMax } }))
+const listHottest = (kind: string) =>
+  askShards((agent) => agent.shards.list({ params: { space: kind }, query: { order: "hottest", limit: hotMax } }))
 
 /** The most that one answer holds. */
 const partMax = 1000
 
-const listAll = Effect.fnUntraced(function* (space: string) {
+const listAll = Effect.fnUntraced(function* (kind: string) {
   const shards: Array<ShardPlace> = []
   for (;;) {
     const query = { from: shards.length, limit: partMax }
-    const part = yield* askShards((agent) => agent.shards.list({ params: { space }, query }))
+    const part = yield* askShards((agent) => agent.shards.list({ params: { space: kind }, query }))
     shards.push(...part.shards)
     if (part.shards.length < partMax) return { space: part.space, shards } satisfies ShardList
   }
@@ -105,17 +105,15 @@ export const showShard = Effect.fnUntraced(function* (wanted: WantedShard) {
   ])
 })
 
-/** How many shards cannot run now: they have no owner, or their owner is silent and its leases have not expired. */
+/** How many shards cannot run now: they have no owner, or their owner is unreachable and its leases have not expired. */
 export const describeMissing = (
   unowned: number,
   processes: ReadonlyArray<Pick<ShardSpace["processes"][number], "condition" | "shards">>
 ): string | undefined => {
-  const silent = processes
-    .filter(({ condition }) => condition === "suspect")
-    .reduce((sum, { shards }) => sum + shards, 0)
+  const held = processes.filter(({ condition }) => condition === "suspect").reduce((sum, { shards }) => sum + shards, 0)
   const parts = [
     ...(unowned === 0 ? [] : [`${unowned} have no owner`]),
-    ...(silent === 0 ? [] : [`${silent} are held for unreachable processes`])
+    ...(held === 0 ? [] : [`${held} are held for unreachable processes`])
   ]
   return parts.length === 0 ? undefined : parts.join(", ")
 }
@@ -143,8 +141,8 @@ const describeFailedCalls = ({ recentCalls }: ShardSpace["processes"][number], p
 }
 
 /** One line about all shards of a name, then a table of the processes. */
-const describeSpace = (space: ShardSpace, paint: Paint): ReadonlyArray<string> => {
-  const { dimensions, failing, moving, name, processes, shards, unowned } = space
+const describeKind = (kind: ShardSpace, paint: Paint): ReadonlyArray<string> => {
+  const { dimensions, failing, moving, name, processes, shards, unowned } = kind
   const measured = dimensions.filter((dimension) => dimension !== "shards")
   const missing = describeMissing(unowned, processes)
   const hasFailedCalls = processes.some(({ recentCalls }) => (recentCalls?.failed ?? 0) > 0)
@@ -153,19 +151,19 @@ const describeSpace = (space: ShardSpace, paint: Paint): ReadonlyArray<string> =
     describeState(process, paint),
     String(process.shards),
     ...measured.map((dimension) => shortNumber(process.loads[dimensions.indexOf(dimension)] ?? 0)),
-    ...copyCells(space, process, paint),
+    ...copyCells(kind, process, paint),
     ...(hasFailedCalls ? [describeFailedCalls(process, paint)] : [])
   ]
   return [
-    `${paint.strong(name)}: ${shards} shards, ${missing === undefined ? "all have an owner" : paint.bad(missing)}${moving === 0 ? "" : `, ${moving} moving`}${failing === undefined ? "" : `, ${paint.bad(`${failing.count} failing`)}`}${summarizeCopies(space, paint)}`,
-    ...describeCollecting(space),
+    `${paint.strong(name)}: ${shards} shards, ${missing === undefined ? "all have an owner" : paint.bad(missing)}${moving === 0 ? "" : `, ${moving} moving`}${failing === undefined ? "" : `, ${paint.bad(`${failing.count} failing`)}`}${summarizeCopies(kind, paint)}`,
+    ...describeCollecting(kind),
     ...tableLines(
       [
         "PROCESS",
         "STATE",
         "SHARDS",
         ...measured.map((dimension) => dimension.toUpperCase()),
-        ...copyHeadings(space),
+        ...copyHeadings(kind),
         ...(hasFailedCalls ? ["FAILED CALLS"] : [])
       ].map(paint.strong),
       processes.map(rowOf)

@@ -2,13 +2,13 @@
 import { fewOf, rule, shellLine } from "@coterie/election/rules"
 import type { ShardSpace } from "@coterie/rebalancer"
 
-type Spaces = ReadonlyArray<Pick<ShardSpace, "failing" | "name" | "processes" | "shards" | "unowned">>
+type Kinds = ReadonlyArray<Pick<ShardSpace, "failing" | "name" | "processes" | "shards" | "unowned">>
 
 const failingShards = rule({
   code: "shards.failing",
   level: "problem",
-  detect: (spaces: Spaces) =>
-    spaces.flatMap(({ failing, name, shards }) =>
+  detect: (kinds: Kinds) =>
+    kinds.flatMap(({ failing, name, shards }) =>
       failing === undefined ? [] : [{ members: [], subject: name, failing, shards }]
     ),
   summary: ({ failing: { count, shards: named }, shards, subject }) => {
@@ -27,8 +27,8 @@ const failingShards = rule({
 const failingProcesses = rule({
   code: "shards.processFailing",
   level: "problem",
-  detect: (spaces: Spaces) =>
-    spaces.flatMap(({ name, processes }) => {
+  detect: (kinds: Kinds) =>
+    kinds.flatMap(({ name, processes }) => {
       // A process that holds on to its failing shards shows in `shards.failing`.
       const nodes = processes
         .filter(({ isFailing, shards }) => isFailing === true && shards === 0)
@@ -48,8 +48,8 @@ const failingProcesses = rule({
 const allDraining = rule({
   code: "shards.allDraining",
   level: "problem",
-  detect: (spaces: Spaces) =>
-    spaces.flatMap(({ name, processes, shards, unowned }) => {
+  detect: (kinds: Kinds) =>
+    kinds.flatMap(({ name, processes, shards, unowned }) => {
       const able = processes.filter(({ capacity, condition }) => capacity > 0 && condition !== "suspect")
       return unowned > 0 && able.length > 0 && able.every(({ condition }) => condition === "draining")
         ? [{ members: [], subject: name, nodes: able.map(({ node }) => node).toSorted(), shards, unowned }]

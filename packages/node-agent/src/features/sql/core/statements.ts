@@ -10,7 +10,7 @@ export type Pinned =
   | { readonly kind: "shard"; readonly shard: Operand; readonly space: Operand }
   | { readonly kind: "slot"; readonly slot: Operand }
 
-/** A statement that the console handles, or looks at before PostgreSQL does. */
+/** A statement that the console handles, or inspects before PostgreSQL does. */
 export type Statement =
   | { readonly _tag: "ShowRanges" }
   | { readonly _tag: "ShowRouting"; readonly key: Operand }

@@ -5,9 +5,9 @@ import { type JoinObservation, notJoined, watchJoin } from "../../../../src/runt
 const alone = { hasCompany: false, isJoining: false }
 
 /** Whether a node has joined after each of these rounds, where three quiet ones make a first node. */
-const joinedAfter = (sights: ReadonlyArray<Partial<JoinObservation>>): ReadonlyArray<boolean> => {
+const joinedAfter = (observations: ReadonlyArray<Partial<JoinObservation>>): ReadonlyArray<boolean> => {
   let state = notJoined
-  return sights.map((observation) => {
+  return observations.map((observation) => {
     state = watchJoin(state, { ...alone, lastJoin: undefined, ...observation }, 3)
     return state.isJoined
   })

@@ -9,8 +9,8 @@ const finding = (code, member, more) => ({
   summary: `${code} ${member}`,
   ...more
 })
-const cause = finding("down", "a", { explains: ["silent"] })
-const others = [finding("noQuorum", "a", { level: "outage" }), finding("silent", "a"), finding("silent", "b")]
+const cause = finding("down", "a", { explains: ["unreachable"] })
+const others = [finding("noQuorum", "a", { level: "outage" }), finding("unreachable", "a"), finding("unreachable", "b")]
 
 const split = (muted) => {
   const { findings } = resolveWithCauses([cause], others, muted)
@@ -22,9 +22,9 @@ const split = (muted) => {
 
 it("a cause comes first, and stands in only for what it explains", () =>
   assert.deepStrictEqual(split([]), {
-    shown: ["down a", "noQuorum a", "silent b"],
-    consequences: ["silent a"]
+    shown: ["down a", "noQuorum a", "unreachable b"],
+    consequences: ["unreachable a"]
   }))
 
 it("a muted cause hides nothing", () =>
-  assert.deepStrictEqual(split(["down"]).shown, ["noQuorum a", "silent a", "silent b"]))
+  assert.deepStrictEqual(split(["down"]).shown, ["noQuorum a", "unreachable a", "unreachable b"]))

@@ -8,7 +8,7 @@ import { checkAgents } from "../../../../src/features/groups/checkAgents.ts"
 import { applyCheck, inherit, noInheritance, noProblems } from "../../../../src/runtime/status/core/problemChanges.ts"
 import { blind, gone, observation, situation } from "../../../features/groups/core/observations.ts"
 
-/** The events, and the metric after each look, when each situation lasts for two looks. */
+/** The events, and the metric after each poll, when each situation lasts for two polls. */
 const watch = (...situations: ReadonlyArray<ClusterView>) => {
   const memories = [noProblems, noProblems]
   const told: Array<string> = []
@@ -32,7 +32,7 @@ const oneDown = situation([observation("n1"), observation("n2"), blind("n3")])
 /** Agent n3 is gone; `answers` is about its engine node. */
 const without = (answers: boolean) =>
   situation([observation("n1"), observation("n2")], { asked: { n3: answers }, away: [gone("n3")] })
-const silent =
+const unreachable =
   "n3 does not answer: it refuses connections; if another member fails, the cluster will stop; start n3 (if it exits, read its log)"
 
 describe("a problem is resolved", () => {
@@ -43,20 +43,20 @@ describe("a problem is resolved", () => {
       (id) => `${id} does not answer: it refuses connections; start ${id} (if it exits, read its log)`
     )
     assert.deepStrictEqual(watch(oneDown, twoDown, oneDown, well), {
-      told: [silent, stopped, n2, n3, `over: ${stopped}`, `over: ${n2}`, `over: ${n3}`, `over: ${silent}`],
+      told: [unreachable, stopped, n2, n3, `over: ${stopped}`, `over: ${n2}`, `over: ${n3}`, `over: ${unreachable}`],
       counts: [0, 1, 1, 3, 1, 1, 0, 0]
     })
   })
 
   it("when its agent is back, not when the engine node beside it dies too", () => {
     const alone = "n3 has no live agent, so its leaders are not moved; start agent n3"
-    assert.deepStrictEqual(watch(without(true), without(false), oneDown).told, [alone, silent, `over: ${alone}`])
+    assert.deepStrictEqual(watch(without(true), without(false), oneDown).told, [alone, unreachable, `over: ${alone}`])
   })
 
-  it("when status names no trouble, though nobody can tell about the replica", () => {
+  it("when status names no problem, though nobody can tell about the replica", () => {
     assert.deepStrictEqual(watch(oneDown, situation([observation("n1"), observation("n2")])).told, [
-      silent,
-      `over: ${silent}`
+      unreachable,
+      `over: ${unreachable}`
     ])
   })
 })

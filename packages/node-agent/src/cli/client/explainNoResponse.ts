@@ -2,7 +2,7 @@
 import { explainTls } from "../../core/explainTls.ts"
 
 /** Undefined if nothing more is known than that the agent cannot be reached. */
-export const explainSilence = (endpoint: string, method: string, code: string): string | undefined => {
+export const explainNoResponse = (endpoint: string, method: string, code: string): string | undefined => {
   if (code !== "ECONNRESET" && code !== "EPIPE") return tlsProblem(endpoint, code)
   const outcome = method === "GET" ? "" : ", and the change may have been made"
   const hint = endpoint.startsWith("http:") ? "; if its api.tls is set, the address begins with https://" : ""
