@@ -82,8 +82,7 @@ export const memberArgument = Argument.String("node").pipe(
 
 /** `coterie pin` */
 export const pinCommand = Command.make("pin", {}, () =>
-  asking(
-    () => import("./cli/pins.ts"),
+  asking(steering,
     ({ showPins }) => showPins
   )
 ).pipe(

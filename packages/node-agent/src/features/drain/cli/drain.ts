@@ -1,4 +1,4 @@
-/** `coterie drain`, `undrain`, `pause` and `resume`: decisions about the whole cluster, from any node. */
+/** `coterie drain`, `undrain`, `pause`, `resume` and `pin`: decisions about the whole cluster, from any node. */
 import { Duration, Effect, Option } from "effect"
 import type { HttpApiGroup } from "effect/http-api"
 
@@ -108,6 +108,14 @@ export const describePin = (pin: OverridesReport["pins"][number]): string =>
   `${nameOfPin(pin)} is pinned to ${pin.node}`
 
 const readOverrides = askOverrides(OverridesApi, (agent) => agent.steering.steering())
+
+/** `coterie pin` without a subcommand. */
+export const showPins = Effect.gen(function* () {
+  const report = yield* readOverrides
+  yield* printReport(OverridesReport, report, () =>
+    report.pins.length === 0 ? ["nothing is pinned"] : report.pins.map(describePin)
+  )
+})
 
 const showOverrides = Effect.gen(function* () {
   const report = yield* readOverrides
