@@ -21,18 +21,17 @@ export const followOverrides = Effect.gen(function* () {
   const config = yield* CurrentConfig
   const events = yield* EventLog
   const health = yield* Health
-  const followDecision = (drained: boolean) => health.followDecision(drained)
   const { isThere, keep } = drainMark(yield* openStateFolder(config))
-  if (isThere) yield* followDecision(true)
+  if (isThere) yield* health.followDecision(true)
   yield* changes.pipe(
     // Until this node has heard from the others, it goes on as before its restart.
     Stream.filter(({ version }) => version > 0),
     Stream.runForEach(
       Effect.fnUntraced(function* ({ drained }) {
         const isDrained = drained.includes(config.node.id)
-        if (!isDrained) yield* followDecision(false)
+        if (!isDrained) yield* health.followDecision(false)
         yield* keep(isDrained)
-        if (isDrained) yield* followDecision(true)
+        if (isDrained) yield* health.followDecision(true)
       })
     ),
     Effect.forkScoped

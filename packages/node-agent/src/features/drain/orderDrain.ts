@@ -15,12 +15,17 @@ import { type DrainOutlook, Workloads } from "./Workloads.ts"
  * work cannot leave, and with `LastNodeRefused` when no other node could take it.
  */
 export const orderDrain = Effect.fnUntraced(function* (node: string, isForced: boolean) {
-  const { refusal, servers } = yield* outlookOf(node, yield* overridesForDrain)
-  if (refusal !== undefined) return yield* new BalanceRefused({ detail: `${node} cannot be drained: ${refusal}` })
-  const drain = { _tag: "drain", node, ...(servers === undefined ? {} : { servers }) } as const
+  const drain = yield* drainDecision(node, yield* overridesForDrain)
   const decided = yield* isForced ? decide(drain) : decideUnlessLast(drain)
   for (const { afterDrain } of yield* (yield* Workloads).sources) yield* afterDrain ?? Effect.void
   return decided
+})
+
+/** The decision that drains the node. Fails with `BalanceRefused` when the node's work cannot leave. */
+export const drainDecision = Effect.fnUntraced(function* (node: string, decided: Decided) {
+  const { refusal, servers } = yield* outlookOf(node, decided)
+  if (refusal !== undefined) return yield* new BalanceRefused({ detail: `${node} cannot be drained: ${refusal}` })
+  return { _tag: "drain", node, ...(servers === undefined ? {} : { servers }) } as const
 })
 
 export const requireOtherNode = Effect.fnUntraced(function* (node: string, decided: Decided) {

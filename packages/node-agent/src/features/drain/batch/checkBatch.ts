@@ -12,7 +12,7 @@ import { nameOfPin, pinOf, pinOfSlot } from "../core/pins.ts"
 import { notPinned } from "../decide.ts"
 import { refusalOfLast, whyLastNode } from "../lastNode.ts"
 import { drainedAs, findNode } from "../nodeNames.ts"
-import { outlookOf } from "../orderDrain.ts"
+import { drainDecision } from "../orderDrain.ts"
 import { Workloads } from "../Workloads.ts"
 import { BatchRefused, type Change, type Place } from "./Batch.ts"
 
@@ -106,11 +106,10 @@ const undrains = (node: string, aliases: ReadonlyArray<string>, { drained }: Dec
 })
 
 const checkDrain = Effect.fnUntraced(function* ({ force, node }: ChangeOf<"drain">, decided: Decided) {
-  const { refusal, servers } = yield* outlookOf(node, decided)
-  if (refusal !== undefined) return yield* new BalanceRefused({ detail: `${node} cannot be drained: ${refusal}` })
+  const drain = yield* drainDecision(node, decided)
   const why = force === true ? undefined : yield* whyLastNode(node, decided)
   if (why !== undefined) return yield* new LastNodeRefused({ detail: refusalOfLast(why, "FORCE (force: true)") })
-  return only({ _tag: "drain", node, ...(servers === undefined ? {} : { servers }) })
+  return only(drain)
 })
 
 const checkPin = Effect.fnUntraced(function* (change: ChangeOf<"pin">, decided: Decided) {
