@@ -11,7 +11,10 @@ import type { EtcdConfig } from "./config.ts"
 
 export { etcdDiagnosis as diagnosis } from "@coterie/election/engine/etcd"
 
-/** Opens the driver of its groups. One look cannot wait for etcd's next round trips, so it takes all since etcd's start. */
+/**
+ * Opens the driver of its groups. A single poll cannot wait for etcd's next round trips, so it takes all since etcd's
+ * start.
+ */
 export const open = Effect.fnUntraced(function* (
   engine: EtcdConfig,
   key: string,

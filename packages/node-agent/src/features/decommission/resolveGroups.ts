@@ -33,7 +33,7 @@ export const resolveGroups = Effect.fnUntraced(function* (
   const delegates = (yield* MemberDrivers).groups
   const { groups: views } = yield* (yield* EngineHealth).poll({ isThorough: true })
   const voters = yield* listedVoters
-  // Any voter may have to go on with the operation. A silent one is like a dead one: `agentBlockers` counts those.
+  // Any voter may have to go on with the operation. `agentBlockers` counts an unreachable voter as dead.
   const unable = [...survey].flatMap(([agent, groups]): ReadonlyArray<Blocker> =>
     Result.isFailure(groups) && (voters.length === 0 || voters.includes(agent) || agent === wanted.node)
       ? [

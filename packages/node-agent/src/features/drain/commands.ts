@@ -81,11 +81,7 @@ export const memberArgument = Argument.String("node").pipe(
 )
 
 /** `coterie pin` */
-export const pinCommand = Command.make("pin", {}, () =>
-  asking(steering,
-    ({ showPins }) => showPins
-  )
-).pipe(
+export const pinCommand = Command.make("pin", {}, () => asking(steering, ({ showPins }) => showPins)).pipe(
   withHelp({
     description: "Keep a leader, a shard or a slot on a node; without a subcommand, show what is pinned",
     uses: readFlags,

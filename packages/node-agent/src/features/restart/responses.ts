@@ -24,7 +24,7 @@ export const RestartNode = Schema.Struct({
   zone: Schema.optional(Schema.String),
   port: Schema.optional(Schema.String),
   answers: Schema.Boolean,
-  /** Differs after each start of its process. Absent while it is silent, or if its engine does not tell. */
+  /** Differs after each start of its process. Absent while it is unreachable, or if its engine does not tell. */
   runId: Schema.optional(Schema.String),
   /** Why it is not back in service; absent when it answers and is caught up. */
   trouble: Schema.optional(Schema.String),

@@ -39,7 +39,7 @@ const turnCall = PeerCall.make({
   timeout: "5 seconds"
 })
 
-/** A runner that is silent for this long loses its turn. It renews every 5 s. */
+/** A runner that does not renew for this long loses its turn. It renews every 5 s. */
 const turnMillis = 20_000
 
 /** Answers whenever this agent leads, until the scope closes. Returns how to ask the agent that leads. */
@@ -82,35 +82,35 @@ const makeStore = (decisions: Overrides["Service"], intents: Intents) => ({
 
 type Store = ReturnType<typeof makeStore>
 
-/** `here` answers a request at the leader; `loop` ends the turn of a runner that has gone silent. */
+/** `here` answers a request at the leader; `loop` ends the turn of a runner that has stopped renewing. */
 const makeKeeper = Effect.fnUntraced(function* (store: Store) {
   const lock = yield* Semaphore.make(1)
   const heard = Latch.makeUnsafe()
   let heardAtMillis = 0
   const hear = Effect.flatMap(monotonicMillis, (now) => ((heardAtMillis = now), heard.open))
-  const silentMillis = Effect.map(monotonicMillis, (now) => now - heardAtMillis)
+  const sinceRenewalMillis = Effect.map(monotonicMillis, (now) => now - heardAtMillis)
 
   const here = Effect.fnUntraced(function* (request: TurnRequest) {
     const before = yield* store.read
     const turn = yield* turnAfter(request, before, store)
     if (request._tag === "claim" || request._tag === "renew") yield* hear
     if (turn !== before) yield* store.write(before, turn)
-    const silentMs = turn?.isRunning === true ? yield* silentMillis : undefined
+    const silentMs = turn?.isRunning === true ? yield* sinceRenewalMillis : undefined
     return turn && { ...turn.progress, by: turn.by, silentMs }
   }, lock.withPermits(1))
 
   const expire = Effect.gen(function* () {
     const turn = yield* store.read
-    if (turn?.isRunning === true && (yield* silentMillis) >= turnMillis)
+    if (turn?.isRunning === true && (yield* sinceRenewalMillis) >= turnMillis)
       yield* store.write(turn, { ...turn, isRunning: false })
   }).pipe(lock.withPermits(1), Effect.retry(Schedule.spaced("1 second")), Effect.ignore)
   const isHeardInTime = heard.close.pipe(
     Effect.andThen(Effect.timeoutOption(heard.await, turnMillis + 100)),
     Effect.map(Option.isSome)
   )
-  const untilSilent = Effect.repeat(isHeardInTime, { while: (isHeard) => isHeard })
+  const untilOverdue = Effect.repeat(isHeardInTime, { while: (isHeard) => isHeard })
   // A new leader gives the runner its full time again. Without a restart, the loop sleeps.
-  const loop = Effect.andThen(hear, Effect.forever(Effect.all([heard.await, untilSilent, expire])))
+  const loop = Effect.andThen(hear, Effect.forever(Effect.all([heard.await, untilOverdue, expire])))
   return { here, loop }
 })
 

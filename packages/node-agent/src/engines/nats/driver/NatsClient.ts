@@ -2,7 +2,7 @@
 import { ProtocolViolation } from "@coterie/election"
 import { Duration, Effect, Metric, type Scope } from "effect"
 
-import { type Call, type Connections, makeConnections, type NatsSilence } from "./connections.ts"
+import { type Call, type Connections, makeConnections, type RequestFailure } from "./connections.ts"
 import { encodeRequest, type NatsRequest } from "./core/natsGroups.ts"
 import { decodeServerInfo, type ServerInfo } from "./greeting.ts"
 import type { NatsOptions } from "./NatsOptions.ts"
@@ -20,21 +20,21 @@ export interface NatsClient {
     request: NatsRequest,
     timeout: Duration.Duration,
     address?: string
-  ) => Effect.Effect<string, NatsSilence>
+  ) => Effect.Effect<string, RequestFailure>
   /** Like `ask`, for a request that many servers answer. Ends when the replies so far are enough, or after `timeout`. */
   readonly survey: (
     request: NatsRequest,
     timeout: Duration.Duration,
     isEnough: (replies: ReadonlyArray<string>) => boolean,
     address?: string
-  ) => Effect.Effect<ReadonlyArray<string>, NatsSilence>
+  ) => Effect.Effect<ReadonlyArray<string>, RequestFailure>
   /** What the local server says about itself and the account; from the connection, so it may be a moment old. */
-  readonly local: Effect.Effect<ServerInfo, NatsSilence>
+  readonly local: Effect.Effect<ServerInfo, RequestFailure>
   /** Time of a ping to the server at this address, and what the server says about itself. */
   readonly ping: (
     address: string,
     timeout: Duration.Duration
-  ) => Effect.Effect<{ readonly roundTrip: Duration.Duration; readonly server: ServerInfo }, NatsSilence>
+  ) => Effect.Effect<{ readonly roundTrip: Duration.Duration; readonly server: ServerInfo }, RequestFailure>
 }
 
 const requests = Metric.counter("nats_requests_total", {
@@ -96,7 +96,7 @@ const makeSurvey =
     const { account, payload, subject } = encodeRequest(request)
     const maxWait = Math.ceil(Duration.toMillis(timeout))
     const bytesMax = bytesMaxOf(request, options)
-    // Silent peers are no fault of the connection, so its deadline comes later.
+    // Peers that do not respond are no fault of the connection, so the connection's deadline comes later.
     const collect = connections.use({ address, account }, Duration.times(timeout, 2), async (connection) => {
       const replies: Array<string> = []
       for await (const reply of await connection.requestMany(subject, payload, { maxWait })) {

@@ -59,7 +59,7 @@ const JetStreamAnswers = Schema.Struct({
 /** What JetStream answered by way of one server. */
 export type JetStreamAnswers = typeof JetStreamAnswers.Type
 
-const NatsLook = Schema.Struct({
+const NatsPoll = Schema.Struct({
   /** The server by way of which JetStream was asked; undefined if none answers. */
   entry: Schema.optional(ServerInfo),
   /** The client addresses; the first is the one that was given. */
@@ -75,7 +75,7 @@ const NatsLook = Schema.Struct({
   remembered: Schema.ReadonlyMap(Text, Schema.UndefinedOr(Text))
 })
 /** What the servers answered at their client ports. */
-export type NatsLook = typeof NatsLook.Type
+export type NatsPoll = typeof NatsPoll.Type
 
 const PortSearch = Schema.Struct({
   /** The configured routes. A port with TLS shows its chain, and any other its greeting. */
@@ -90,12 +90,12 @@ export type PortSearch = typeof PortSearch.Type
 export const NatsSurvey = Schema.Struct({
   /** By the clock here, in ms since 1970. */
   atMillis: Schema.Finite,
-  look: NatsLook,
+  look: NatsPoll,
   /** It was taken with `readsData`, as by `check`. */
   isThorough: Schema.optional(Schema.Boolean),
   /** Only while servers or routes are missing, or to read the routes' certificates. */
   search: Schema.optional(PortSearch),
   /** A second reading one second later, if the first cannot tell a fault from a change that is in progress. */
-  later: Schema.optional(NatsLook)
+  later: Schema.optional(NatsPoll)
 })
 export type NatsSurvey = typeof NatsSurvey.Type

@@ -1,4 +1,7 @@
-/** Connections to NATS servers by address and account: opened when first used, replaced when they broke or fell silent. */
+/**
+ * Connections to NATS servers by address and account: opened when first used, replaced when they break or stop
+ * responding.
+ */
 import { ProtocolViolation, Unauthorized, Unavailable } from "@coterie/election"
 import { type EngineTls, expectName, type Silence, within } from "@coterie/election/driver"
 import {
@@ -17,7 +20,7 @@ import type { NatsAuth, NatsOptions } from "./NatsOptions.ts"
 export class NoResponders extends Data.TaggedError("NoResponders")<{ readonly subject: string }> {}
 
 /** Why a request got no response. */
-export type NatsSilence = Silence | Unauthorized | NoResponders
+export type RequestFailure = Silence | Unauthorized | NoResponders
 
 /** Which connection: to which server, and with whose credentials. */
 export interface LineKey {
@@ -31,7 +34,7 @@ export type Call<A> = (connection: NatsConnection, account: string | undefined, 
 /** Connections by address and account. */
 export interface Connections {
   /** Uses a connection to the server at this address, for as long as the deadline, connecting included, allows. */
-  readonly use: <A>(key: LineKey, timeout: Duration.Duration, call: Call<A>) => Effect.Effect<A, NatsSilence>
+  readonly use: <A>(key: LineKey, timeout: Duration.Duration, call: Call<A>) => Effect.Effect<A, RequestFailure>
 }
 
 /** How the servers list our connections. */
@@ -90,8 +93,8 @@ const openLine = (key: LineKey) =>
   )
 
 /**
- * Keeps further calls off the connection, and closes it when nobody uses it any more: one silent group is no news of
- * the others.
+ * Keeps further calls off the connection, and closes it when nobody uses it any more: one unresponsive group is no news
+ * of the others.
  */
 const retire = (line: Line): void => {
   const { open } = line
@@ -115,7 +118,7 @@ const close = (connection: NatsConnection): void => {
   connection.close().catch(() => undefined)
 }
 
-const lineConnection = (line: Line, options: NatsOptions): Effect.Effect<Open, NatsSilence> =>
+const lineConnection = (line: Line, options: NatsOptions): Effect.Effect<Open, RequestFailure> =>
   Effect.suspend(() => {
     if (line.open !== undefined && !line.open.connection.isClosed()) return Effect.succeed(line.open)
     retire(line)
@@ -147,7 +150,7 @@ const dial = (key: LineKey, options: NatsOptions, greeting: ServerInfo) =>
       if (signal.aborted) close(connection)
       return connection
     },
-    catch: (cause) => silenceOf(cause, key.address)
+    catch: (cause) => failureOf(cause, key.address)
   }).pipe(Effect.catchTag("Unavailable", (error) => Effect.flip(withRefusal(key.address, error))))
 
 const withRefusal = (address: string, error: Unavailable): Effect.Effect<Unavailable> =>
@@ -190,14 +193,14 @@ const tlsOptions = (tls: EngineTls | undefined) => ({
 const callOver = <A>({ account, connection, ended, greeting }: Open, call: Call<A>) => {
   const address = connection.getServer()
   return Effect.raceFirst(
-    Effect.tryPromise({ try: () => call(connection, account, greeting), catch: (cause) => silenceOf(cause, address) }),
+    Effect.tryPromise({ try: () => call(connection, account, greeting), catch: (cause) => failureOf(cause, address) }),
     Effect.flatMap(Deferred.await(ended), () =>
       Effect.fail(new Unavailable({ detail: `${address}: the connection ended` }))
     )
   )
 }
 
-const silenceOf = (cause: unknown, address: string): NatsSilence => {
+const failureOf = (cause: unknown, address: string): RequestFailure => {
   const error = cause instanceof errors.RequestError && cause.cause !== undefined ? cause.cause : cause
   const detail = `${address}: ${error instanceof Error ? error.message : String(error)}`
   if (error instanceof errors.NoRespondersError) return new NoResponders({ subject: error.subject })

@@ -14,7 +14,7 @@ import { failureReason, type Reason } from "@coterie/election/driver"
 import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
 import { Cache, Duration, Effect, Exit, Result } from "effect"
 
-import type { NatsSilence } from "./connections.ts"
+import type { RequestFailure } from "./connections.ts"
 import {
   type JetStreamError,
   lostContact,
@@ -237,7 +237,7 @@ export const reachability = (
  */
 export const probeReplica = (driver: Driver, name: string, replica: string): Effect.Effect<Duration.Duration, Reason> =>
   Effect.gen(function* () {
-    // JetStream, which is silent without a quorum, need not tell about the local server.
+    // JetStream, which does not respond without a quorum, need not tell about the local server.
     const { server_name } = yield* reasoned(driver.client.local)
     if (server_name === replica) return yield* pingServer(driver, replica)
     const has = Effect.map(Cache.get(driver.readings, name), ({ status }) =>
@@ -263,7 +263,7 @@ const pingServer = ({ client, options, servers }: Parts, server: string) =>
   })
 
 /** Gives a failure to get an answer its place among the reasons of the port. */
-export const reasoned = <A>(effect: Effect.Effect<A, NatsSilence>): Effect.Effect<A, Reason> =>
+export const reasoned = <A>(effect: Effect.Effect<A, RequestFailure>): Effect.Effect<A, Reason> =>
   Effect.mapError(effect, (error) =>
     error._tag === "NoResponders"
       ? new Unavailable({ detail: `no responder for ${error.subject}: is JetStream on, for this account?` })

@@ -29,10 +29,10 @@ const concurrency = 8
 const serverWait = Duration.seconds(4)
 
 /** How long to wait for what a replica says of a group that has said nothing to JetStream. */
-const silentWait = Duration.seconds(1)
+const replicaTimeout = Duration.seconds(1)
 
-/** Silent groups asked for at a time. */
-const silentConcurrency = 32
+/** How many unresponsive groups are asked about at a time. */
+const replicaConcurrency = 32
 
 /** The groups of the local server. */
 export interface Listing {
@@ -61,13 +61,13 @@ export const listGroups = Effect.fnUntraced(function* (driver: Driver): Effect.f
     ({ name }) => listConsumers(driver, name, { self, listed }),
     { concurrency }
   )
-  const silentStreams = [...streams.missing].map((stream) => ({ _tag: "Stream", stream }) as const)
+  const unresponsiveStreams = [...streams.missing].map((stream) => ({ _tag: "Stream", stream }) as const)
   return yield* withinLimit(
     driver,
     [
       ...(options.system === undefined ? [] : [unread(groupName({ _tag: "Meta" }))]),
       ...hosted.map((asset): ListedGroup => [groupName({ _tag: "Stream", stream: asset.name }), asset]),
-      ...(yield* silent(driver, { self, listed }, silentStreams)),
+      ...(yield* hostedAmong(driver, { self, listed }, unresponsiveStreams)),
       ...consumers.flatMap(({ found }) => found),
       ...knownConsumers(driver, ({ stream }) => streams.missing.has(stream))
     ],
@@ -100,8 +100,8 @@ interface Known {
   readonly listed: ReadonlySet<string>
 }
 
-/** Those of the silent groups that the local server is known, or said, to be a replica of. */
-const silent = (
+/** Those of the unresponsive groups that the local server is known, or said, to be a replica of. */
+const hostedAmong = (
   driver: Driver,
   { listed, self }: Known,
   groups: ReadonlyArray<AssetGroup>
@@ -109,11 +109,11 @@ const silent = (
   const isHosted = (group: AssetGroup) =>
     readCluster(driver, group).pipe(
       Effect.map((cluster) => hosts({ cluster }, self)),
-      Effect.timeout(silentWait),
+      Effect.timeout(replicaTimeout),
       Effect.orElseSucceed(() => false)
     )
   return Effect.filter(groups, (group) => (listed.has(groupName(group)) ? Effect.succeed(true) : isHosted(group)), {
-    concurrency: silentConcurrency
+    concurrency: replicaConcurrency
   }).pipe(Effect.map((found) => found.map(groupName).map(unread)))
 }
 
@@ -143,7 +143,7 @@ const listConsumers = (driver: Driver, stream: string, known: Known) => {
       ...assets
         .filter((asset) => hosts(asset, known.self))
         .map((asset): ListedGroup => [groupName(groupOf(asset.name)), asset]),
-      ...(yield* silent(driver, known, [...missing].map(groupOf)))
+      ...(yield* hostedAmong(driver, known, [...missing].map(groupOf)))
     ]
     return { found, skipped }
   }).pipe(

@@ -28,7 +28,7 @@ import { askEvidence } from "./members/askEvidence.ts"
 import { unloadedAt } from "./members/core/unloaded.ts"
 import { offlineAssets } from "./members/offlineAssets.ts"
 import { sendChange } from "./members/sendChange.ts"
-import { haveReached, lastSequences, leftoversIn, replicaSetsIn } from "./members/streamCopies.ts"
+import { haveReached, lastSequences, leftoversIn, replicaSetsIn } from "./members/streamReplicas.ts"
 import { type Link, metaLeaderIn, surveyAddresses, surveyJetStream } from "./members/surveyServers.ts"
 import { NatsOptions } from "./NatsOptions.ts"
 import { nameOfPeer } from "./peerNames.ts"
@@ -108,7 +108,7 @@ const memberOf = (
 ): ObservedMember => {
   const report = reports.find(({ data, server }) => server.name === name && data.disabled !== true)
   const listens = addresses.find(({ server }) => server.name === name)?.data
-  const isLost = lostContact({ isCurrent: current, isOffline: offline, silentMillis: active / 1e6 }) !== undefined
+  const isLost = lostContact({ isCurrent: current, isOffline: offline, sinceContactMillis: active / 1e6 }) !== undefined
   const answers = report !== undefined && !isLost
   return {
     id: peer,

@@ -99,7 +99,7 @@ const withSelf = (asset: AssetReading, self: string): AssetReading => {
   const replicas = new Map(asset.cluster.replicas).set(self, {
     isCurrent: true,
     isOffline: false,
-    silentMillis: 0
+    sinceContactMillis: 0
   })
   replicas.delete(asset.cluster.leader ?? "")
   return { ...asset, cluster: { ...asset.cluster, replicas } }

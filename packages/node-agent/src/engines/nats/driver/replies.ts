@@ -210,7 +210,7 @@ const clusterOf = ({ leader, raft_group, replicas }: Cluster): ClusterReading =>
       {
         isCurrent: current,
         isOffline: offline,
-        silentMillis: active === undefined ? undefined : active / 1e6
+        sinceContactMillis: active === undefined ? undefined : active / 1e6
       }
     ])
   )
@@ -234,7 +234,7 @@ export const decodeRaftState = (
         peers.map(([id, { last_seen = "", name }]) => [
           // A server does not know the name of a peer that it has no route to.
           name === "" ? nameOfPeer(id, [self]) : name,
-          { isCurrent: true, isOffline: false, silentMillis: goDurationMillis(last_seen) }
+          { isCurrent: true, isOffline: false, sinceContactMillis: goDurationMillis(last_seen) }
         ])
       )
     }

@@ -91,8 +91,8 @@ const coordinated = Effect.fnUntraced(function* (connections: Connections, plan:
   }
   const disagreement = yield* awaitAgreement(connections, plan, promotion.successor)
   // The Sentinel ends the pause itself, unless its transaction fails.
-  const look = Effect.map(infoAt(connections, plan.primary.address, "clients"), showsPause)
-  const isPaused = yield* poll(1000, look, (is) => !is)
+  const probe = Effect.map(infoAt(connections, plan.primary.address, "clients"), showsPause)
+  const isPaused = yield* poll(1000, probe, (is) => !is)
   const released = isPaused ? yield* release(connections, plan) : { isReleased: true, warnings: [] }
   return yield* finish(connections, plan, promotion.successor, {
     ...released,
@@ -266,10 +266,10 @@ const awaitDeparture = Effect.fnUntraced(function* (connections: Connections, { 
 
 /** Reads back whom the Sentinels give their clients. Returns a warning if some of them still name another server. */
 const awaitAgreement = Effect.fnUntraced(function* (connections: Connections, plan: Plan, successor: Candidate) {
-  const look = Effect.map(namedPrimaries(connections, plan), (named) =>
+  const probe = Effect.map(namedPrimaries(connections, plan), (named) =>
     named.every((address) => isAt(successor, address))
   )
-  return (yield* poll(agreementMillis, look, (is) => is))
+  return (yield* poll(agreementMillis, probe, (is) => is))
     ? []
     : [`not all Sentinels name ${successor.name} as the primary of ${plan.name} yet; run coterie check`]
 })

@@ -1,4 +1,7 @@
-/** Finds the servers and Sentinels from any one of them, and asks each. One that is silent is a fact like any other. */
+/**
+ * Finds the servers and Sentinels from any one of them, and asks each. One that is unreachable is a fact like any
+ * other.
+ */
 import { monotonicMillis } from "@coterie/membership"
 import { Duration, Effect, FiberSet, Latch, Result, Schedule } from "effect"
 

@@ -7,7 +7,7 @@ import { checkOptions } from "@coterie/membership/internal/options"
 import { Duration, Effect, type Scope } from "effect"
 
 import { HandOverFailed } from "../../HandOver.ts"
-import { lookTwice } from "../../valkey/driver/inspectCluster.ts"
+import { surveyTwice } from "../../valkey/driver/inspectCluster.ts"
 import { causeOf } from "../../valkey/driver/readGreeting.ts"
 import { showsAgents } from "../../valkey/driver/showsAgents.ts"
 import type { ValkeyClientMissing, ValkeyCommandFailed } from "../../valkey/driver/ValkeyClient.ts"
@@ -68,7 +68,7 @@ export interface SentinelDriver {
 }
 
 /** Enough to hear a Sentinel's greeting, and then wait for a member that hangs. */
-const lookTimeout = Duration.seconds(5)
+const surveyTimeout = Duration.seconds(5)
 
 /** Connects at its first use, until the scope closes. Options that break a rule of `ValkeyOptions` are a defect. */
 export const makeSentinelDriver = Effect.fnUntraced(function* ({
@@ -81,14 +81,14 @@ export const makeSentinelDriver = Effect.fnUntraced(function* ({
   )
   const take = makeSurvey(connections)
   const inspect: SentinelDriver["inspect"] = (timeout, isThorough = false) =>
-    lookTwice((time) => take(time, isThorough), isInDoubt, timeout)
+    surveyTwice((time) => take(time, isThorough), isInDoubt, timeout)
   const prepare = Effect.fnUntraced(function* (
     group: string,
     from: string,
     { acceptsUnchecked = false, ignored }: HandOverOptions = {}
   ) {
     const inspection = yield* Effect.mapError(
-      inspect(lookTimeout, true),
+      inspect(surveyTimeout, true),
       ({ message }) => new HandOverFailed({ kind: "notNow", detail: message })
     )
     const plan = planHandOver(inspection, group, from, ignored)
@@ -109,7 +109,7 @@ export const makeSentinelDriver = Effect.fnUntraced(function* ({
       }),
     inspect,
     showsAgents: (addresses) => showsAgents(connections.toServer, addresses),
-    unrest: Effect.map(take(lookTimeout, false), (survey) =>
+    unrest: Effect.map(take(surveyTimeout, false), (survey) =>
       readFacts(survey)
         .shards.map(unrestIn)
         .find((reason) => reason !== undefined)

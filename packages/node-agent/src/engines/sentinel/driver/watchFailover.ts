@@ -22,12 +22,12 @@ const briefly = <A>(request: Effect.Effect<A, unknown>): Effect.Effect<A | undef
 /** Polls until `isDone` accepts a value or the time is up, and returns the last value. */
 export const poll = Effect.fnUntraced(function* <A>(
   millis: number,
-  look: Effect.Effect<A>,
+  probe: Effect.Effect<A>,
   isDone: (value: A) => boolean
 ) {
   const end = (yield* monotonicMillis) + millis
   for (;;) {
-    const value = yield* look
+    const value = yield* probe
     if (isDone(value) || (yield* monotonicMillis) >= end) return value
     yield* Effect.sleep(20)
   }
@@ -57,8 +57,8 @@ export const awaitCatchUp = Effect.fnUntraced(function* (
         its?.["master_replid"] !== own["master_replid"] ||
         Number(its?.["master_repl_offset"]) < offset
     )
-  const look = Effect.filter(candidates, lags, { concurrency: "unbounded" })
-  return { offset, lagging: yield* poll(millis, look, (lagging) => lagging.length === 0) }
+  const probe = Effect.filter(candidates, lags, { concurrency: "unbounded" })
+  return { offset, lagging: yield* poll(millis, probe, (lagging) => lagging.length === 0) }
 })
 
 /** Whether the Sentinel is failing the primary over, or has done so; undefined if it does not tell. */
@@ -119,7 +119,7 @@ export type Promotion =
  */
 export const awaitPromotion = (connections: Connections, plan: Plan): Effect.Effect<Promotion> => {
   let chosenAt: number | undefined
-  const look = Effect.gen(function* (): Effect.fn.Return<Promotion> {
+  const probe = Effect.gen(function* (): Effect.fn.Return<Promotion> {
     const isGoingOn = yield* isUnderWay(connections, plan, plan.sentinel)
     const named = yield* namedPrimaries(connections, plan)
     const successor = plan.candidates.find((candidate) => named.some((address) => isAt(candidate, address)))
@@ -136,7 +136,7 @@ export const awaitPromotion = (connections: Connections, plan: Plan): Effect.Eff
       ? { outcome: "disobeyed", replica: chosen.address }
       : { outcome: "open" }
   })
-  return poll(promotionMillis, look, ({ outcome }) => outcome !== "open")
+  return poll(promotionMillis, probe, ({ outcome }) => outcome !== "open")
 }
 
 /**

@@ -45,7 +45,7 @@ const ServerInfo = Schema.Struct({
   isReplicating: Schema.UndefinedOr(Schema.Boolean),
   /** Whether a replica is receiving or loading a full sync. */
   isSyncing: Schema.Boolean,
-  /** Replicas that are connected to it, also those that still wait for their copy. */
+  /** Replicas that are connected to it, also those that still wait for their full sync. */
   connectedReplicas: Schema.Finite
 })
 /** What a server says about itself. */
@@ -148,7 +148,7 @@ export type SurveyedServer = typeof SurveyedServer.Type
 const Follower = Schema.Struct({
   address: Schema.String,
   primaryId: Schema.String,
-  /** The node id that answered there. It is asked only while a server is silent. */
+  /** The node id that answered there. It is asked only while a server is unreachable. */
   id: Schema.optional(Schema.String)
 })
 /** A server that replicates a primary from an address that the cluster does not list for it. */

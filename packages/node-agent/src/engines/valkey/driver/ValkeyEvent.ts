@@ -18,7 +18,7 @@ export const ValkeyEvent = Schema.TaggedUnion({
   MigrationStarted: job,
   /** Most primaries name the new owner. `pauseMillis` is the longest time that clients of the source waited. */
   MigrationCompleted: { ...job, tookMillis: Schema.Finite, pauseMillis: Schema.Finite },
-  /** The slots stay for now; they are tried again while there is patience. */
+  /** The slots stay for now; they are tried again until `patience` has passed. */
   MigrationFailed: { ...job, detail: Schema.String },
   /** Nothing moves until this passes. */
   Waiting: { reason: Schema.String }

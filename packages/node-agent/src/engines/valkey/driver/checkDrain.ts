@@ -17,7 +17,7 @@ import { rulesOf } from "./ValkeyOptions.ts"
 /** Why no other primaries can take the slots; undefined when they can. */
 export const drainRefusal = Effect.fnUntraced(function* (cluster: Cluster, shards: ReadonlySet<string>) {
   const view = yield* cluster.observe
-  const [detail] = view.silent
+  const [detail] = view.unreachable
   if (detail !== undefined) return yield* new ClusterUnreachable({ detail })
   const { waits } = yield* cluster.readiness(view)
   const primaries = view.primaries.filter(({ shard }) => !shards.has(shard) || view.owners.includes(shard))

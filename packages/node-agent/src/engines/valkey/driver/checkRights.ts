@@ -55,7 +55,7 @@ const tryRight = (send: Send, { address, command, user }: NeededRight) =>
   Effect.match(send(address, "ACL DRYRUN", user, ...command.split(" ")), {
     onSuccess: (reply) => (textOf(reply) === "OK" ? "granted" : "missing"),
     onFailure: ({ detail, isRefusal }) => {
-      if (!isRefusal) return "silent"
+      if (!isRefusal) return "unreachable"
       return /^ERR User .* not found/.test(detail) ? "missing" : "unchecked"
     }
   })

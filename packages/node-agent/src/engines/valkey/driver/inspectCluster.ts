@@ -19,14 +19,14 @@ export const inspectCluster = (
   timeout: Duration.Duration,
   countsKeys?: boolean
 ): Effect.Effect<Inspection, ClusterUnreachable> =>
-  lookTwice((time) => Effect.map(surveys.take(time, { countsKeys }), withoutUnreadFields), isInDoubt, timeout)
+  surveyTwice((time) => Effect.map(surveys.take(time, { countsKeys }), withoutUnreadFields), isInDoubt, timeout)
 
-interface Look {
+interface AnySurvey {
   readonly servers: ReadonlyArray<{ readonly failure?: MemberSilence | undefined }>
 }
 
 /** Takes a second survey if the first leaves a doubt, and there is time. */
-export const lookTwice = Effect.fnUntraced(function* <Survey extends Look, E>(
+export const surveyTwice = Effect.fnUntraced(function* <Survey extends AnySurvey, E>(
   take: (time: Duration.Duration) => Effect.Effect<Survey, E>,
   leavesDoubt: (survey: Survey) => boolean,
   timeout: Duration.Duration

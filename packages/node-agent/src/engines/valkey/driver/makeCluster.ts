@@ -78,7 +78,7 @@ export const makeCluster: (options: ValkeyOptions) => Effect.Effect<Cluster, Val
       ),
       Effect.tap(noteServers)
     )
-    const look = Effect.flatMap(shards, (all) => observe(asking, all))
+    const readView = Effect.flatMap(shards, (all) => observe(asking, all))
 
     const { keysOnly, nodeLoadsOnly, ...reader } = makeSlotReader(send)
 
@@ -90,7 +90,7 @@ export const makeCluster: (options: ValkeyOptions) => Effect.Effect<Cluster, Val
       options: () => options,
       send,
       shards,
-      observe: look,
+      observe: readView,
       obstacleIn,
       refusal,
       readiness,
@@ -98,11 +98,11 @@ export const makeCluster: (options: ValkeyOptions) => Effect.Effect<Cluster, Val
       publish: (event) => Effect.andThen(PubSub.publish(published, event), countMigration(event)),
       service: {
         shards: Effect.map(shards, (all) => all.map(describeShard)),
-        obstacle: look.pipe(
+        obstacle: readView.pipe(
           Effect.flatMap(obstacleIn),
           Effect.catch(({ message }) => Effect.succeed(message))
         ),
-        commands: (moves) => Effect.flatMap(look, (view) => commandsFor({ send, options }, view, moves)),
+        commands: (moves) => Effect.flatMap(readView, (view) => commandsFor({ send, options }, view, moves)),
         keysOnly,
         nodeLoadsOnly,
         events: Stream.fromPubSub(published),

@@ -52,7 +52,7 @@ export const makeDispatcher = (
       Effect.sync(() => void (movingSlots += moves.length)),
       () =>
         turn.withPermits(1)(
-          moveAll({ ...world, patienceMillis: Duration.toMillis(options().patience) }, moves, {
+          moveAll({ ...world, retryTimeoutMillis: Duration.toMillis(options().patience) }, moves, {
             stillWanted,
             onMoved
           })

@@ -1,4 +1,4 @@
-/** Reads a cluster for its health: every server is asked, and one that is silent is a fact like any other. */
+/** Reads a cluster for its health: every server is asked, and one that is unreachable is a fact like any other. */
 import { monotonicMillis } from "@coterie/membership"
 import { refuseUnknown } from "@coterie/membership/internal/options"
 import { Duration, Effect } from "effect"
@@ -72,7 +72,7 @@ export const makeSurvey = (
       let server = listedServer
       for (const address of secondAddresses(server)) {
         const second = yield* askAt(address)
-        // With little time left, silence proves nothing.
+        // With little time left, a missing response proves nothing.
         if (hasTime || second !== undefined) server = withSecondAnswer(server, address, second)
       }
       const isKnownThere = server.answer !== undefined || secondAddresses(server).includes(first)
@@ -94,7 +94,7 @@ const forgotten = (entry: ClusterSurvey["entry"], asked: ReadonlyArray<Asked<Ser
     ? [{ id: entry.answer.id, ...entry }]
     : []
 
-/** A silent server may be among them. */
+/** An unreachable server may be among them. */
 const findFollowers = (
   servers: ReadonlyArray<SurveyedServer>,
   askAt: (address: string) => Effect.Effect<ServerAnswer | undefined>

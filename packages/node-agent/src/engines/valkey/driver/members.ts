@@ -56,7 +56,7 @@ export const makeValkeyMembers = Effect.fnUntraced(function* (
         ({ address }) => ask(address),
         (view) => nodesIn([view])
       )
-      // A server that refuses us is not silent, and no removal may take it for dead.
+      // A server that refuses us has responded, and no removal may take it for dead.
       const refusal = asked.find(({ failure }) => failure?.isRefusal === true)?.failure
       if (refusal !== undefined) return yield* refusal
       return serversIn(new Map(asked.map(({ answer, id }) => [id, answer])))

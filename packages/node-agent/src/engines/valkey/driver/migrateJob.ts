@@ -29,10 +29,10 @@ export interface JobEnd {
   readonly after?: ClusterView
 }
 
-/** Time between two looks at the job. */
+/** Time between two polls of the job. */
 const jobInterval = Duration.millis(50)
 
-/** Time between two looks at whether the source holds clients back. */
+/** Time between two probes of whether the source holds clients back. */
 const pauseInterval = Duration.millis(10)
 
 /** How long a job may take. It usually takes less than a second; behind a snapshot to disk it waits for that. */
@@ -125,7 +125,7 @@ const abortReasonOf = (error: Effect.Error<ReturnType<typeof runSteps>>): AbortR
   }
 }
 
-/** Looks again and again whether the source answers and lets clients write, until it is interrupted. */
+/** Keeps probing whether the source answers and lets clients write, until it is interrupted. */
 const samplePauses = (send: Send, address: string, samples: Array<PauseSample>): Effect.Effect<never> =>
   send(address, "INFO", "clients").pipe(
     Effect.flatMap((info) =>

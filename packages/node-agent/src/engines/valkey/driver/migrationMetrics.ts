@@ -94,7 +94,7 @@ const begin = (index: number) =>
   Metric.update(Metric.withAttributes(stepsBegun, { step: migrationSteps[index] ?? "" }), 1)
 
 /**
- * Begins with the first step. Looks are rare for short steps: one that nobody saw took no time, and the one before it
+ * Begins with the first step. Polls are rare for short steps: one that nobody saw took no time, and the one before it
  * took longer.
  */
 export const startSteps: Effect.Effect<StepClock> = Effect.gen(function* () {

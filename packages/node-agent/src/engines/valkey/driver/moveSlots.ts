@@ -20,7 +20,7 @@ const retryInterval = Duration.millis(500)
 export interface MoveWorld extends JobWorld {
   readonly rules: () => JobRules
   /** How long moves wait while nothing moves. */
-  readonly patienceMillis: number
+  readonly retryTimeoutMillis: number
   readonly history: JobHistory
   readonly inspect: Effect.Effect<Inspection, Obstructed>
   /** Hears that slots take this many times the memory that was estimated. */
@@ -55,7 +55,7 @@ export const moveSlots: (world: MoveWorld, moves: ReadonlyArray<SlotMove>) => Ef
       }
       const now = yield* monotonicMillis
       const { kind, reason } = step.obstacle
-      if (now - movedAt >= giveUpAfter(kind, world.patienceMillis)) {
+      if (now - movedAt >= giveUpAfter(kind, world.retryTimeoutMillis)) {
         for (const move of left) dropped.push({ move, reason, kind: kind === "unfit" ? "unfit" : "stuck" })
         return dropped
       }

@@ -1,4 +1,4 @@
-/** Reads a cluster for plans and moves: every primary is asked, and one that is silent holds all moves back. */
+/** Reads a cluster for plans and moves: every primary is asked, and one that is unreachable holds all moves back. */
 import { Effect } from "effect"
 
 import { ownNode } from "./core/clusterNodes.ts"

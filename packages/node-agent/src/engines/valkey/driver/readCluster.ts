@@ -1,7 +1,7 @@
 /**
  * The one way to read a cluster: find its shards, then ask its servers what each of them sees. Plans, health and
- * removal all do that. They differ in whom they ask, what else they ask, how long they wait, and what silence means to
- * them.
+ * removal all do that. They differ in whom they ask, what else they ask, how long they wait, and what a missing
+ * response means to them.
  */
 import { Effect, Result, Schema } from "effect"
 

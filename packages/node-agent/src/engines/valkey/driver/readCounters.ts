@@ -33,7 +33,7 @@ export const makeSlotReader = (send: Send) => {
         nodeLoadsOnly = view.primaries.flatMap(({ address, version }) => (countsSlots(version) ? [] : [address]))
         slots = estimateMemory(slots, reading.slots, view.primaries)
         // A reading that lacks a primary says nothing about that primary's slots.
-        if (view.silent.length === 0) large = large.filter((keys) => areStillLarge(keys, slots))
+        if (view.unreachable.length === 0) large = large.filter((keys) => areStillLarge(keys, slots))
         return { ...reading, slots }
       }),
     keysOnly: Effect.sync(() => keysOnly.toSorted()),

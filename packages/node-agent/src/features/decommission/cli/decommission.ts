@@ -26,7 +26,7 @@ export interface Wanted extends DecommissionRequest {
   readonly detach: boolean
 }
 
-/** A check waits for every silent member, and for a step that is in progress. */
+/** A check waits for every unreachable member, and for a step that is in progress. */
 const checking = Duration.seconds(90)
 
 const ask = <A, E extends { readonly _tag: string; readonly message: string }>(

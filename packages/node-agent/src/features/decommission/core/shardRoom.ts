@@ -9,7 +9,7 @@ interface Process {
 }
 
 /** The shards of one name. */
-export interface Space {
+export interface Kind {
   readonly name: string
   readonly processes: ReadonlyArray<Process>
   /** Absent where shards have no state. */
@@ -24,9 +24,9 @@ export interface Departure {
   readonly allowsFewer: boolean
 }
 
-/** One blocker for each space that has too few other processes. */
-export const shardBlockers = (spaces: ReadonlyArray<Space>, { allowsFewer, node, takers }: Departure) =>
-  spaces.flatMap(({ copies, name, processes }) => {
+/** One blocker for each kind that has too few other processes. */
+export const shardBlockers = (kinds: ReadonlyArray<Kind>, { allowsFewer, node, takers }: Departure) =>
+  kinds.flatMap(({ copies, name, processes }) => {
     const own = processes.filter((process) => process.node === node)
     const hosts = takers.filter((taker) => processes.some((one) => one.node === taker && one.capacity > 0))
     const hasShards = own.some(({ shards }) => shards > 0)
@@ -43,14 +43,14 @@ export const shardBlockers = (spaces: ReadonlyArray<Space>, { allowsFewer, node,
   })
 
 /**
- * Names of the spaces in which the node still keeps a copy. A draining process drops each copy once enough others are
+ * Names of the kinds in which the node still keeps a copy. A draining process drops each copy once enough others are
  * warm. A drain stops waiting for that after `warmUp`; a decommission must not, as the copy is then gone for good.
  */
-export const spacesWithCopies = (spaces: ReadonlyArray<Space>, { allowsFewer, node }: Departure) =>
-  spaces
+export const kindsWithCopies = (kinds: ReadonlyArray<Kind>, { allowsFewer, node }: Departure) =>
+  kinds
     .filter(({ processes }) => !allowsFewer && processes.some((one) => one.node === node && hasLoadedCopies(one)))
     .map(({ name }) => name)
 
-/** The copies of a silent process are lost already. */
+/** The copies of an unreachable process are lost already. */
 const hasLoadedCopies = ({ condition, copies }: Process): boolean =>
   condition !== "suspect" && (copies?.warm ?? 0) + (copies?.behind ?? 0) > 0

@@ -10,7 +10,7 @@ import { commandOf, type Operation, serversOf } from "../../drain/intents/Operat
 import { Overrides } from "../../drain/Overrides.ts"
 import type { Workload } from "../../drain/responses.ts"
 import { Workloads } from "../../drain/Workloads.ts"
-import { shardBlockers, spacesWithCopies } from "../core/shardRoom.ts"
+import { shardBlockers, kindsWithCopies } from "../core/shardRoom.ts"
 
 /** Takes the next step of the drain. */
 export const stepInDrain = Effect.fnUntraced(function* (operation: Operation, mode: Mode) {
@@ -138,9 +138,9 @@ const refusals = Effect.fnUntraced(function* (operation: Operation, decided: Dec
 /** An unreadable directory blocks too: to a drain it looks like a node without shards. */
 const shardsOutlook = Effect.fnUntraced(function* ({ consent, node }: Operation, { drained }: Decided) {
   const directory = yield* Effect.serviceOption(ShardDirectory)
-  const spaces = yield* Effect.result(Option.isNone(directory) ? Effect.succeed([]) : directory.value.spaces)
-  if (Result.isFailure(spaces)) {
-    const problem = `the shards cannot be listed: ${spaces.failure.message}`
+  const kinds = yield* Effect.result(Option.isNone(directory) ? Effect.succeed([]) : directory.value.spaces)
+  if (Result.isFailure(kinds)) {
+    const problem = `the shards cannot be listed: ${kinds.failure.message}`
     return { blockers: [{ problem, remedy: "try again" }], copies: [] }
   }
   const takers = (yield* (yield* Membership).members)
@@ -148,7 +148,7 @@ const shardsOutlook = Effect.fnUntraced(function* ({ consent, node }: Operation,
     .map(({ id }) => id)
   const departure = { node, takers, allowsFewer: consent.allowsFewer === true }
   return {
-    blockers: shardBlockers(spaces.success, departure),
-    copies: spacesWithCopies(spaces.success, departure).map((name) => ({ kind: "standbys", name }))
+    blockers: shardBlockers(kinds.success, departure),
+    copies: kindsWithCopies(kinds.success, departure).map((name) => ({ kind: "standbys", name }))
   }
 })

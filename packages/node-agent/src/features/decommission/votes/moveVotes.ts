@@ -149,7 +149,7 @@ const survey = Effect.fnUntraced(function* (store: OperationStore, { ask }: Cand
     ...operations.filter(hasLeft).map(({ node }) => node),
     ...operations.filter(isUnderWay).flatMap(({ node, replacement }) => [node, replacement?.name ?? node])
   ]
-  return { candidates, silent: silent.map(({ agent }) => agent), busy, isPaused: paused !== null }
+  return { candidates, unreachable: silent.map(({ agent }) => agent), busy, isPaused: paused !== null }
 })
 
 /**

@@ -41,7 +41,7 @@ export type RestartProgress = typeof RestartProgress.Type
 export const Turn = Schema.Struct({
   progress: RestartProgress,
   by: Schema.String,
-  /** Absent once it has given up. One that was only silent may go on, unless another has claimed the turn. */
+  /** Absent once it has given up. A runner that only failed to renew may go on, unless another has claimed the turn. */
   runner: Schema.optional(Schema.String),
   isRunning: Schema.Boolean,
   /** The agent whose drain is this restart's own, and ends with it. */

@@ -188,11 +188,11 @@ const readView = Effect.fnUntraced(function* <R>(run: Run<R>, reading: "fresh" |
   if (result !== undefined)
     run.request = {
       ...run.request,
-      result: { ...result, seenDown: [...new Set([...result.seenDown, ...silentIn(run.view)])] }
+      result: { ...result, seenDown: [...new Set([...result.seenDown, ...unreachableIn(run.view)])] }
     }
 })
 
-const silentIn = ({ nodes }: View) => nodes.filter(({ answers }) => !answers).map(({ name }) => name)
+const unreachableIn = ({ nodes }: View) => nodes.filter(({ answers }) => !answers).map(({ name }) => name)
 
 const save = Effect.fnUntraced(function* <R>(run: Run<R>, change: Partial<RestartProgress>, limit = run.limit) {
   const progress = { ...run.progress, requiredSettings: run.request.requiredSettings, ...change }
@@ -289,7 +289,7 @@ const runCommands = Effect.fnUntraced(function* <R>(run: Run<R>, { forfeited, me
       ...(run.request.stoppedMembers ?? []),
       ...view.reading.members.filter(({ name, settings }) => members.includes(name) && settings !== undefined)
     ],
-    result: { before, groups: view.reading.groups, forfeited, seenDown: silentIn(view) }
+    result: { before, groups: view.reading.groups, forfeited, seenDown: unreachableIn(view) }
   }
   // An engine without run ids may go down and come back while the command runs. A primary's keys are counted until it stops.
   const stopsPrimary = view.reading.groups.some(

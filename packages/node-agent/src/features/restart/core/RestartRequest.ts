@@ -63,7 +63,7 @@ export interface TurnResult {
 export interface Sample {
   readonly atMillis: number
   readonly nodes: ReadonlyMap<string, Pick<RestartNode, "runId"> & Pick<ReplicaCopy, "keys">>
-  /** The titles of the groups that have a single copy. */
+  /** The titles of the groups that have a single replica. */
   readonly loneGroups: ReadonlySet<string>
   /** The keys of the findings, whatever their level. */
   readonly findings: ReadonlySet<string>

@@ -63,7 +63,7 @@ export const checkData = (
       }
       const now = byTitle.get(titleOf(was))
       if (now !== undefined) return checkPosition(was, heardOf(now, reading), name)
-      // A group with other copies is gone only if a user has deleted it.
+      // A group with other replicas is gone only if a user has deleted it.
       if (was.copies.length > 1) return []
       // One late response leaves the group out of a reading too.
       const listedAt = samples.findLastIndex(({ loneGroups }) => loneGroups.has(titleOf(was)))
@@ -73,7 +73,7 @@ export const checkData = (
     })
 }
 
-/** Without its leader's response, a group's position may be that of a copy that is catching up. */
+/** Without its leader's response, a group's position may be that of a replica that is catching up. */
 const heardOf = (group: ReplicaGroup, { members }: View["reading"]): ReplicaGroup =>
   group.position !== undefined && members.some(({ name, silence }) => name === group.leader && silence !== undefined)
     ? { ...group, position: { ...group.position, value: undefined } }
@@ -86,7 +86,7 @@ const checkPosition = (was: ReplicaGroup, now: ReplicaGroup, name: string): Read
   const before = was.position
   const after = now.position
   if (before?.value === undefined || after === undefined) return []
-  // A client may create a lost group again, so a new one is the user's doing only if other copies stayed up.
+  // A client may create a lost group again, so a new one is the user's doing only if other replicas stayed up.
   if (was.copies.length > 1 && before.created !== after.created) return []
   const what = `the ${before.name} of ${groupName(was)}`
   if (after.value === undefined) return [{ pending: `${what} cannot be read` }]
@@ -133,7 +133,8 @@ const uptimeIn = (samples: ReadonlyArray<KeySample>): number => {
 
 /**
  * The keys without expiry before the stop and after the start, if more are missing than clients can have removed.
- * Clients also remove keys until the moment the server stops, so the counts need not be equal. Samples are oldest first.
+ * Clients also remove keys until the moment the server stops, so the counts need not be equal. Samples are oldest
+ * first.
  */
 const missingKeys = (
   samples: ReadonlyArray<KeySample>

@@ -9,8 +9,10 @@ import type { View } from "./RestartRequest.ts"
  * settings.
  */
 export const afterReturn = (reading: EngineReading, names: ReadonlyArray<string>): EngineReading => {
-  const caughtUp = (copy: ReplicaCopy): ReplicaCopy =>
-    names.includes(copy.member) ? { ...copy, state: "current", follows: undefined, unfit: lastingOf(copy) } : copy
+  const caughtUp = (replica: ReplicaCopy): ReplicaCopy =>
+    names.includes(replica.member)
+      ? { ...replica, state: "current", follows: undefined, unfit: lastingOf(replica) }
+      : replica
   const groupAfter = (group: ReplicaGroup): ReplicaGroup => {
     const elected = group.rule === "quorum" ? votersOf(group).find(({ member }) => names.includes(member)) : undefined
     return { ...group, leader: group.leader ?? elected?.member, copies: group.copies.map(caughtUp) }
@@ -35,7 +37,7 @@ const canFailOver = (groups: ReadonlyArray<ReplicaGroup>): boolean =>
 
 const withCandidates = (group: ReplicaGroup): ReplicaGroup => ({
   ...group,
-  copies: group.copies.map((copy) => (copy.rank === undefined ? copy : { ...copy, canLead: true }))
+  copies: group.copies.map((replica) => (replica.rank === undefined ? replica : { ...replica, canLead: true }))
 })
 
 /** The best state that waiting could lead to. */

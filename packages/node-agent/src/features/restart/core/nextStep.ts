@@ -208,8 +208,8 @@ export const displaced = (
     const wouldReturn = chooser === "we" || (chooser === "engine" && ranksFirst(group, to ?? ""))
     const isMovable = wouldReturn && !unmovable.includes(titleOf(group))
     // A full cache with a smaller limit than its successor's would evict keys if it led again.
-    const copy = settled(group).copies.find(({ member }) => member === to)
-    const canReturn = isMovable && copy?.canLead === true && copy.unfit === undefined
+    const replica = settled(group).copies.find(({ member }) => member === to)
+    const canReturn = isMovable && replica?.canLead === true && replica.unfit === undefined
     return to === undefined || to === group.leader || !canReturn ? [] : [{ reading, group, to }]
   })
 

@@ -10,7 +10,7 @@ import type { RestartNode } from "../responses.ts"
 export const qualified = (engines: ReadonlyArray<NamedReading>, engine: string, group: ReplicaGroup): ReplicaGroup =>
   engines.length > 1 ? { ...group, name: `${engine}/${group.name}` } : group
 
-/** One reading of all engines. An engine that cannot be read may have copies anywhere, so it spoils the view. */
+/** One reading of all engines. An engine that cannot be read may have replicas anywhere, so it spoils the view. */
 export const combineReadings = (engines: ReadonlyArray<NamedReading>): EngineReading => ({
   members: joinHosts(engines.flatMap(({ reading }) => reading.members)),
   groups: engines.flatMap(({ name, reading }) => reading.groups.map((group) => qualified(engines, name, group))),

@@ -138,15 +138,15 @@ const about = (groups: ReadonlyArray<ReplicaGroup>, predicate: string): Readonly
   groups.length === 0 ? [] : [`${groupNames(groups)} ${predicate}`]
 
 /**
- * Whether the group's only copy that can lead stops in this turn. A copy with a rank can lead again once the engine can
- * fail over.
+ * Whether the group's only replica that can lead stops in this turn. A replica with a rank can lead again once the
+ * engine can fail over.
  */
 const isAlone = (group: ReplicaGroup, members: ReadonlyArray<string>): boolean => {
   const [only, ...others] = group.copies.filter(({ canLead, rank }) => canLead || rank !== undefined)
   return only !== undefined && others.length === 0 && members.includes(only.member)
 }
 
-/** What becomes of the data while its only copy restarts. */
+/** What becomes of the data while its only replica restarts. */
 const fateOf = (group: ReplicaGroup): "away" | "doubtful" | "lost" => {
   if (group.isVolatile === true || votersOf(group).every(({ isVolatile }) => isVolatile === true)) return "lost"
   return votersOf(group).some(({ mayBeVolatile }) => mayBeVolatile === true) ? "doubtful" : "away"

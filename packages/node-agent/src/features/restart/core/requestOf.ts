@@ -19,7 +19,7 @@ export const requestOf = (
   { done, homes, left, requiredSettings = [], started }: RestartProgress,
   view: View
 ): RestartRequest => {
-  // A restart is not expected to fix a faulty copy, so handing back to one would be refused at the very end.
+  // A restart is not expected to fix a faulty replica, so handing back to one would be refused at the very end.
   const faulty = atBest(view).reading.findings.flatMap(({ impairs, members }) => (impairs === "copy" ? members : []))
   const leaders = Object.entries(leadersIn(view)).filter(
     ([, leader]) => ![...view.draining, ...faulty].includes(leader)

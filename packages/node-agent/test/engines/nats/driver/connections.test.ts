@@ -4,7 +4,7 @@ import { Duration, Effect, Fiber } from "effect"
 import { TestClock } from "effect/testing"
 
 import { driverAt } from "./natsDrivers.ts"
-import { clusterOf, silence, startNatsFake } from "./natsFake.ts"
+import { clusterOf, noReply, startNatsFake } from "./natsFake.ts"
 
 const infoSubject = "$JS.API.STREAM.INFO.S"
 const muteSubject = "$JS.API.STREAM.INFO.MUTE"
@@ -25,7 +25,7 @@ it.effect("a group that says nothing does not cost the answers of another, and t
     const groups = yield* driverAt(`nats://${fake.address}`, { statusTimeout: Duration.minutes(3) })
     yield* groups.status("stream/S")
     const answer = Promise.withResolvers<object>()
-    fake.replies.set(muteSubject, silence)
+    fake.replies.set(muteSubject, noReply)
     fake.replies.set(infoSubject, () => answer.promise)
     const mute = yield* Effect.forkChild(Effect.flip(groups.status("stream/MUTE")))
     yield* until(() => fake.asked(muteSubject) === 1)

@@ -4,7 +4,7 @@ import { Effect, Metric, Redacted, Schedule } from "effect"
 
 import { counted } from "../../../../../election/test/support/counted.ts"
 import { driverAt, type Options } from "./natsDrivers.ts"
-import { clusterOf, type NatsFake, silence, startNatsFake } from "./natsFake.ts"
+import { clusterOf, type NatsFake, noReply, startNatsFake } from "./natsFake.ts"
 
 const skipped = (reason: string) => counted("nats_discovery_skipped_total", { reason })
 const isolated = Effect.provideService(Metric.MetricRegistry, new Map())
@@ -115,7 +115,7 @@ it.live("groups without a leader are listed from the start, where a replica says
     fake.replies.set("$JS.API.STREAM.INFO.LEADERLESS", leaderless)
     fake.replies.set("$JS.API.CONSUMER.INFO.ORDERS.worker", leaderless)
     fake.replies.set("$JS.API.STREAM.INFO.ELSEWHERE", { cluster: clusterOf(undefined, { n2: {}, n3: {} }) })
-    fake.replies.set("$JS.API.STREAM.INFO.MUTE", silence)
+    fake.replies.set("$JS.API.STREAM.INFO.MUTE", noReply)
     assert.deepStrictEqual(yield* groups.list, ["stream/ORDERS", "stream/LEADERLESS", "consumer/ORDERS/worker"])
   }).pipe(withoutStalls)
 )
@@ -137,7 +137,7 @@ it.live("streams that say nothing count for the page that they are on", () =>
     const { fake, groups } = yield* beside()
     const names = ["A", "B", "C", "D", "E", "F"]
     const offsets: Array<number> = []
-    // As nats-server does it: a page is a stretch of all names, of which the silent ones are only named.
+    // As nats-server does it: a page is a stretch of all names, of which the unresponsive ones are only named.
     fake.replies.set("$JS.API.STREAM.LIST", (payload) => {
       const { offset } = JSON.parse(payload) as { readonly offset: number }
       offsets.push(offset)
@@ -229,7 +229,7 @@ it.live("a slow listing keeps the names of the last one, but not its leaders", (
     const { fake, groups } = yield* beside()
     show(fake, [stream("ORDERS", replicated)])
     assert.strictEqual((yield* groups.statuses).get("stream/ORDERS")?.leader, "n2")
-    fake.replies.set("$JS.API.STREAM.LIST", silence)
+    fake.replies.set("$JS.API.STREAM.LIST", noReply)
     assert.deepStrictEqual([...(yield* groups.statuses)], [["stream/ORDERS", undefined]])
     assert.notProperty({ ...groups }, "statuses")
   }).pipe(withoutStalls)

@@ -211,7 +211,7 @@ for (const { available, name, program } of versions) {
         })
       )
 
-      it.effect("a target that has been silent for 3 s is a success, and another one leads: the driver refuses", () =>
+      it.effect("a target that has not responded for 3 s is a success, and another one leads: the driver refuses", () =>
         Effect.gen(function* () {
           const { follower, leader, nats } = yield* roles
           const { nodes } = yield* Cluster

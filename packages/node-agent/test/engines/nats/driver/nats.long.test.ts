@@ -9,14 +9,14 @@ import { Duration, Effect, Metric, Redacted } from "effect"
 import { counted } from "../../../../../election/test/support/counted.ts"
 import { present } from "../../../../../election/test/support/present.ts"
 import { driverAt, type Options } from "./natsDrivers.ts"
-import { clusterOf, type FakeReply, type NatsFake, type NatsFakeOptions, silence, startNatsFake } from "./natsFake.ts"
+import { clusterOf, type FakeReply, type NatsFake, type NatsFakeOptions, noReply, startNatsFake } from "./natsFake.ts"
 
 const infoSubject = "$JS.API.STREAM.INFO.S"
 const stepDownSubject = "$JS.API.STREAM.LEADER.STEPDOWN.S"
 const raftSubject = "$SYS.REQ.SERVER.IDn1.RAFTZ"
 const healthy = clusterOf("n1", { n2: {}, n3: {} })
 const system = { username: "sys", password: Redacted.make("s3cret") }
-const patient = {
+const longTimeouts = {
   verifyInterval: Duration.seconds(4),
   statusTimeout: Duration.seconds(20),
   verifyWindow: Duration.minutes(1)
@@ -75,7 +75,7 @@ it.live("the leader's server tells how much was written to a stream", () =>
 )
 
 describe.concurrent("what the NATS driver sends", () => {
-  it.live("a transfer looks, pings the target, looks again, and names its target once", () =>
+  it.live("a transfer reads the group, pings the target, reads it again, and names its target once", () =>
     Effect.gen(function* () {
       const { fake, groups } = yield* beside()
       const sent: Array<string> = []
@@ -199,33 +199,33 @@ describe.concurrent("what a transfer makes of JetStream's answers", () => {
 
   it.effect("the new leader is seen a quarter of verifyInterval after a reading without a leader", () =>
     Effect.gen(function* () {
-      const { fake, groups } = yield* beside({}, patient)
+      const { fake, groups } = yield* beside({}, longTimeouts)
       const leaderless = clusterOf(undefined, { n2: { current: false }, n3: { current: false } })
       fake.replies.set(stepDownSubject, electing(fake, { cluster: leaderless }))
       const [took, outcome] = yield* Effect.timed(groups.transferLeadership("stream/S", "n2"))
       assert.strictEqual(outcome._tag, "Moved")
-      assert.isBelow(Duration.toMillis(took), Duration.toMillis(patient.verifyInterval))
+      assert.isBelow(Duration.toMillis(took), Duration.toMillis(longTimeouts.verifyInterval))
     }).pipe(withVirtualTime)
   )
 
   it.effect("a reading that is lost in the election is repeated without waiting for its timeout", () =>
     Effect.gen(function* () {
-      const { fake, groups } = yield* beside({}, patient)
-      fake.replies.set(stepDownSubject, electing(fake, silence))
+      const { fake, groups } = yield* beside({}, longTimeouts)
+      fake.replies.set(stepDownSubject, electing(fake, noReply))
       const [took, outcome] = yield* Effect.timed(groups.transferLeadership("stream/S", "n2"))
       assert.strictEqual(outcome._tag, "Moved")
-      assert.isBelow(Duration.toMillis(took), Duration.toMillis(patient.statusTimeout))
+      assert.isBelow(Duration.toMillis(took), Duration.toMillis(longTimeouts.statusTimeout))
     }).pipe(withVirtualTime)
   )
 
   it.live("no answer is TimedOut, unless leadership is seen to have moved", () =>
     Effect.gen(function* () {
       const { fake, groups } = yield* beside()
-      fake.replies.set(stepDownSubject, silence)
+      fake.replies.set(stepDownSubject, noReply)
       assert.strictEqual((yield* reasonOf(groups.transferLeadership("stream/S", "n2")))._tag, "TimedOut")
       fake.replies.set(stepDownSubject, () => {
         moving(fake, clusterOf("n2", { n1: {}, n3: {} }))()
-        return silence
+        return noReply
       })
       assert.strictEqual((yield* groups.transferLeadership("stream/S", "n2"))._tag, "Moved")
     }).pipe(Effect.scoped)
@@ -266,7 +266,7 @@ describe.concurrent("what a transfer makes of JetStream's answers", () => {
   for (const [name, health] of [
     ["behind its leader", { current: false }],
     ["offline", { offline: true }],
-    ["silent for more than 3 s", { active: 3_100_000_000 }]
+    ["unreachable for more than 3 s", { active: 3_100_000_000 }]
   ] as const) {
     it.live(`a target that is ${name} is NotEligible before anything is sent: JetStream would say yes`, () =>
       Effect.gen(function* () {
@@ -325,7 +325,7 @@ describe.concurrent("a step-down", () => {
     Effect.gen(function* () {
       const { fake, groups } = yield* beside(old)
       yield* groups.status("stream/S")
-      fake.replies.set(stepDownSubject, silence)
+      fake.replies.set(stepDownSubject, noReply)
       const call = present(groups.stepDown)("stream/S", { deadline: Duration.millis(200) })
       assert.deepInclude(yield* reasonOf(call), { _tag: "TimedOut", afterMillis: 200 })
     }).pipe(Effect.scoped)
@@ -482,7 +482,7 @@ describe.concurrent("a NATS server that is not itself", () => {
         const { fake } = yield* startNatsFake({ greeting: { say } })
         const groups = yield* driverAt(`nats://${fake.address}`)
         assert.strictEqual((yield* reasonOf(groups.status("stream/S")))._tag, tag)
-        for (let look = 0; look < 200 && fake.sockets.size > 0; look++) yield* Effect.sleep("10 millis")
+        for (let attempt = 0; attempt < 200 && fake.sockets.size > 0; attempt++) yield* Effect.sleep("10 millis")
         assert.strictEqual(fake.sockets.size, 0)
       }).pipe(withoutStalls)
     )
@@ -510,7 +510,7 @@ describe.concurrent("a NATS server that is not itself", () => {
 
   const replies: Readonly<Record<string, readonly [FakeReply, ConsensusError["reason"]["_tag"]]>> = {
     "no JSON": ["<html>", "ProtocolViolation"],
-    nothing: [silence, "TimedOut"],
+    nothing: [noReply, "TimedOut"],
     "an empty text": ["", "ProtocolViolation"],
     "JSON of another kind": [{ cluster: [] }, "ProtocolViolation"],
     "deeply nested JSON": ["[".repeat(100_000), "ProtocolViolation"],
@@ -540,7 +540,7 @@ describe.concurrent("a NATS server that is not itself", () => {
       const { fake, groups } = yield* beside({}, { statusTimeout: Duration.minutes(1) })
       fake.replies.set(infoSubject, () => {
         for (const socket of fake.sockets) socket.destroy()
-        return silence
+        return noReply
       })
       assert.strictEqual((yield* reasonOf(groups.status("stream/S")))._tag, "Unavailable")
       fake.replies.set(infoSubject, { cluster: healthy })

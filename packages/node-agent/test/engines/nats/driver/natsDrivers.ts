@@ -9,7 +9,7 @@ import { layerNats, type NatsHooks, type NatsOptions } from "../../../../src/eng
 export type Options = (typeof NatsOptions)["~type.make.in"]
 
 /** Deadlines that a test can wait for, and that a busy machine keeps. */
-const impatient = {
+const shortTimeouts = {
   statusTimeout: Duration.seconds(6),
   probeTimeout: Duration.seconds(6),
   transferTimeout: Duration.seconds(3),
@@ -25,7 +25,7 @@ type NatsDriver = {
 /** A driver beside one server; it ends with the scope. */
 export const driverAt = (url: string, options: Partial<Options> = {}, hooks?: NatsHooks) =>
   Effect.map(
-    Layer.build(layerNats({ ...impatient, ...options, url }, hooks)),
+    Layer.build(layerNats({ ...shortTimeouts, ...options, url }, hooks)),
     (context) => Context.get(context, ConsensusGroups) as NatsDriver
   )
 

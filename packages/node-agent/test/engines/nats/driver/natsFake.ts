@@ -9,10 +9,10 @@ import { freePorts } from "@coterie/tools-engines"
 import { Effect } from "effect"
 
 /** No answer, ever. */
-export const silence = Symbol("silence")
+export const noReply = Symbol("noReply")
 
 /** What a request is answered with: JSON, JSON later, raw text, or nothing. */
-export type FakeReply = object | Promise<object> | string | typeof silence
+export type FakeReply = object | Promise<object> | string | typeof noReply
 
 /** How the fake begins. */
 export interface NatsFakeOptions {
@@ -142,7 +142,7 @@ export class NatsFake {
     this.subjects.push(subject)
     const found = this.replies.get(subject)
     const reply = typeof found === "function" ? found(payload) : (found ?? this.ownReply(socket, subject))
-    if (reply === silence) return
+    if (reply === noReply) return
     if (reply instanceof Promise) {
       void reply.then((late) => send(socket, request, JSON.stringify(late)))
       return

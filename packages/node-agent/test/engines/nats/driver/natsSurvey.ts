@@ -10,7 +10,7 @@ import type { Types } from "effect"
 import { present } from "../../../../../election/test/support/present.ts"
 import { judge } from "../../../../src/engines/nats/driver/diagnosis.ts"
 import type { ServerInfo } from "../../../../src/engines/nats/driver/greeting.ts"
-import type { NatsLook, NatsSurvey } from "../../../../src/engines/nats/driver/NatsSurvey.ts"
+import type { NatsPoll, NatsSurvey } from "../../../../src/engines/nats/driver/NatsSurvey.ts"
 import type {
   AccountReport,
   HealthReport,
@@ -30,7 +30,7 @@ export type Answers = Types.DeepMutable<{
 
 export const recorded = readFileSync(new URL("./testdata/inspection.json", import.meta.url), "utf8")
 
-export const surveyOf = (change: (answers: Answers) => unknown): NatsLook => {
+export const surveyOf = (change: (answers: Answers) => unknown): NatsPoll => {
   const answers = JSON.parse(recorded) as Answers
   change(answers)
   const { account, HEALTHZ, infos, JSZ, list, VARZ } = answers
@@ -48,20 +48,20 @@ export const surveyOf = (change: (answers: Answers) => unknown): NatsLook => {
 }
 
 /** The reading, with the findings that an operator sees. */
-export const readingOf = (look: NatsLook, later?: NatsLook, rest: Partial<NatsSurvey> = {}) => {
-  const reading = judge({ atMillis: 0, look, later, ...rest })
+export const readingOf = (poll: NatsPoll, later?: NatsPoll, rest: Partial<NatsSurvey> = {}) => {
+  const reading = judge({ atMillis: 0, look: poll, later, ...rest })
   return { ...reading, findings: resolve(reading.findings).findings }
 }
 
 export const n2 = <A>(all: ReadonlyArray<A>): A => present(all[1])
-export const copyOn = ({ data }: Answers["JSZ"][number]) =>
+export const replicaOn = ({ data }: Answers["JSZ"][number]) =>
   present(data.account_details?.flatMap(({ stream_detail }) => stream_detail ?? [])[0])
-export const everyCopy = (change: (copy: ReturnType<typeof copyOn>) => unknown) => (answers: Answers) =>
-  answers.JSZ.map(copyOn).forEach(change)
-export const idle = (copy: ReturnType<typeof copyOn>) =>
-  Object.assign(copy, { state: { ...copy.state, last_ts: "2020-01-01T00:00:00Z" } })
+export const everyReplica = (change: (replica: ReturnType<typeof replicaOn>) => unknown) => (answers: Answers) =>
+  answers.JSZ.map(replicaOn).forEach(change)
+export const idle = (replica: ReturnType<typeof replicaOn>) =>
+  Object.assign(replica, { state: { ...replica.state, last_ts: "2020-01-01T00:00:00Z" } })
 export const old = { created: "2020-01-01T00:00:00Z", ts: "2020-01-02T00:00:00Z" }
-export const levelsOf = (survey: NatsLook, later?: NatsLook) =>
+export const levelsOf = (survey: NatsPoll, later?: NatsPoll) =>
   readingOf(survey, later).findings.map(({ code, impairs, level, members }) =>
     [level, code, impairs, ...members].join(" ").trim()
   )

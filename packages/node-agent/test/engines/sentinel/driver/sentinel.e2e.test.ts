@@ -42,7 +42,7 @@ const until = Effect.fnUntraced(function* (isDone: Effect.Effect<boolean, unknow
 })
 
 /** A busy machine may make a replica lag, or a Sentinel tilt. */
-const patiently = <A, E extends { readonly kind: string }>(attempt: Effect.Effect<A, E>) =>
+const withRetries = <A, E extends { readonly kind: string }>(attempt: Effect.Effect<A, E>) =>
   Effect.retry(
     Effect.tapError(attempt, () => Effect.sleep(200)),
     { while: ({ kind }) => kind === "notNow" }
@@ -68,7 +68,7 @@ for (const engine of ["redis", "valkey"] as const)
           )
           const acknowledged = yield* startWriter(sentinels)
 
-          const done = yield* patiently(driver.handOver("main", addressOf(primary)))
+          const done = yield* withRetries(driver.handOver("main", addressOf(primary)))
 
           assert.deepStrictEqual(done, { leader: addressOf(replicas[1]), warnings: [] })
           const before = acknowledged.length
@@ -94,7 +94,7 @@ describe.skipIf(requireVersions("redis", "refused handovers").length === 0)("a h
       Effect.gen(function* () {
         const { driver, primary, replicas, sentinels, setDownAfter } = yield* start("redis")
         const handOver = driver.handOver("main", addressOf(primary))
-        const refusal = Effect.map(Effect.flip(patiently(handOver)), ({ detail }) => detail)
+        const refusal = Effect.map(Effect.flip(withRetries(handOver)), ({ detail }) => detail)
 
         yield* primary.command("ACL", "SETUSER", "default", "-client|unpause")
         assert.include(yield* refusal, "lacks +client|unpause")
@@ -128,7 +128,7 @@ describe.skipIf(requireVersions("redis", "refused handovers").length === 0)("a h
         // No reading shows this name, so the handover begins.
         for (const { command } of sentinels)
           yield* command("SENTINEL", "SET", "main", "rename-command", "SLAVEOF", "wrong")
-        const { detail, kind } = yield* Effect.flip(patiently(handOver))
+        const { detail, kind } = yield* Effect.flip(withRetries(handOver))
         assert.strictEqual(kind, "unknown")
         assert.include(detail, "rejected its promotion")
         assert.include(detail, `${addressOf(primary)} is the only primary, and its writes are not paused`)

@@ -8,21 +8,21 @@ import { moveSlots, type MoveWorld } from "../../../../src/engines/valkey/driver
 
 const rules = { pauseMaxMillis: 100, memoryReserve: 0.1, acceptEvictions: false, backpressureCpu: 0.8 }
 
-it.effect("a move gives up when its patience ends, though the time of day is set back", () =>
+it.effect("a move gives up at its timeout, though the time of day is set back", () =>
   Effect.gen(function* () {
-    const silence = new Obstructed({ message: "connection refused", isLasting: false })
+    const failure = new Obstructed({ message: "connection refused", isLasting: false })
     const move = { slot: 7, from: "a", to: "b" }
     const setBackOnce = yield* Effect.cached(TestClock.setTime(0))
     const world: MoveWorld = {
-      observe: Effect.die("no job runs in a silent cluster"),
-      inspect: Effect.andThen(setBackOnce, Effect.fail(silence)),
-      send: () => Effect.die("nothing is sent to a silent cluster"),
+      observe: Effect.die("no job runs in an unreachable cluster"),
+      inspect: Effect.andThen(setBackOnce, Effect.fail(failure)),
+      send: () => Effect.die("nothing is sent to an unreachable cluster"),
       publish: () => Effect.void,
       noteLargeKeys: () => undefined,
       correctMemory: () => undefined,
       stillWanted: Effect.succeed(() => true),
       history: makeJobHistory(rules),
-      patienceMillis: 20_000,
+      retryTimeoutMillis: 20_000,
       rules
     }
     yield* TestClock.setTime(3_600_000)
@@ -31,6 +31,6 @@ it.effect("a move gives up when its patience ends, though the time of day is set
     yield* TestClock.adjust("19 seconds")
     assert.isUndefined(moving.pollUnsafe())
     yield* TestClock.adjust("2 seconds")
-    assert.deepStrictEqual(moving.pollUnsafe(), Exit.succeed([{ move, reason: silence.message, kind: "stuck" }]))
+    assert.deepStrictEqual(moving.pollUnsafe(), Exit.succeed([{ move, reason: failure.message, kind: "stuck" }]))
   })
 )

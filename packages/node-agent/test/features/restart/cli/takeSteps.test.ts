@@ -11,7 +11,7 @@ import { requestOf } from "../../../../src/features/restart/core/requestOf.ts"
 import { groupOf, readingOf } from "../../../support/engineReadings.ts"
 import { plainTerms } from "../core/simulatedEngine.ts"
 
-/** `n1` restarts. It is silent without a run id. */
+/** `n1` restarts. It is unreachable without a run id. */
 const viewOf = (leader: string, runId?: string) => {
   const copies = ["n1", "n2"].map((member) => ({ member, canLead: true, state: "current" }) as const)
   const silence = { cause: "timedOut", detail: "timed out" } as const

@@ -32,14 +32,14 @@ const outcomeOf = (views, terms = {}) => {
   return [_tag, ...reasons].join(": ")
 }
 
-const copyOf = (member, more?) => ({ member, canLead: true, state: "current", ...more })
+const replicaOf = (member, more?) => ({ member, canLead: true, state: "current", ...more })
 
 const stream = (value, more = {}, created = "monday") => ({
   kind: "stream",
   name: "ORDERS",
   rule: "quorum",
   leader: "n1",
-  copies: [copyOf("n1")],
+  copies: [replicaOf("n1")],
   position: { name: "last sequence", value, created },
   ...more
 })
@@ -50,7 +50,7 @@ const withAcceptLoss = (more) =>
   outcomeOf([viewOf("old", stream(70, more)), viewOf("new", stream(0, more))], { acceptsLoss: true })
 
 describe("a group's position", () => {
-  const replicated = { leader: "n2", copies: ["n1", "n2", "n3"].map((name) => copyOf(name)) }
+  const replicated = { leader: "n2", copies: ["n1", "n2", "n3"].map((name) => replicaOf(name)) }
 
   it("may stay or rise, but not fall", () => {
     assert.strictEqual(after(stream(70), stream(70)), "EndTurn")
@@ -72,18 +72,18 @@ describe("a group's position", () => {
     assert.strictEqual(after(stream(70, replicated), stream(1, replicated, "tuesday")), "EndTurn")
   })
 
-  it("is not taken from a copy while the leader's response is late", () => {
+  it("is not taken from a replica while the leader's response is late", () => {
     const late = viewOf("new", stream(5, replicated))
     late.reading.members[1].silence = { cause: "timedOut", detail: "timed out" }
     assert.match(outcomeOf([viewOf("old", stream(70, replicated)), late]), /^Wait: .*cannot be read/)
   })
 
-  it("shows no loss if one late response leaves a single copy out", () => {
+  it("shows no loss if one late response leaves a single replica out", () => {
     const listed = Array.from({ length: 31 }, () => viewOf("new", stream(70)))
     assert.match(outcomeOf([viewOf("old", stream(70)), ...listed, viewOf("new")]), /^Wait/)
   })
 
-  it("shows the loss of a single copy that is gone, or that a client has created again", () => {
+  it("shows the loss of a single replica that is gone, or that a client has created again", () => {
     assert.match(after(stream(70), stream(1, {}, "tuesday")), /^Lost/)
     assert.strictEqual(after(stream(70)), "Wait: n1 does not have stream ORDERS yet")
     const later = Array.from({ length: 31 }, () => viewOf("new"))
@@ -97,7 +97,7 @@ const server = (runId, total, more = {}, leader = "n1") =>
     name: "main",
     rule: "promotion",
     leader,
-    copies: [copyOf("n1", { keys: { total, withoutExpiry: total, removals: 0, ...more } })]
+    copies: [replicaOf("n1", { keys: { total, withoutExpiry: total, removals: 0, ...more } })]
   })
 
 describe("the keys of a primary that restarts without a handover", () => {

@@ -163,7 +163,7 @@ it("on any layout, either refuses before it acts, or restarts each node once, ha
   assert.isAbove(Math.min(ends.Done, ends.Refuse), 100)
 })
 
-const copy = (member, more = {}) => ({ member, canLead: true, state: "current", ...more })
+const replica = (member, more = {}) => ({ member, canLead: true, state: "current", ...more })
 const led = (name, ...copies) => ({
   kind: "group",
   name,
@@ -187,38 +187,38 @@ const viewWith = (groups, runIds: Record<string, string> = {}) => {
 const firstStep = (view, left, terms = {}) =>
   nextStep(requestOf({ ...plainTerms, ...terms }, { done: [], left }, view), view)
 
-it("waits for the Sentinels' quorum, and does not take their primary for a single copy meanwhile", () => {
+it("waits for the Sentinels' quorum, and does not take their primary for a single replica meanwhile", () => {
   const view = viewWith([
-    led("main", copy("p", { isVolatile: true, rank: 100 }), copy("r", { canLead: false, rank: 100 })),
+    led("main", replica("p", { isVolatile: true, rank: 100 }), replica("r", { canLead: false, rank: 100 })),
     {
       kind: "vote",
       name: "on main",
       rule: "vote",
       isForFailOver: true,
-      copies: [copy("s1"), copy("s2", { state: "down" }), copy("s3", { state: "down" })]
+      copies: [replica("s1"), replica("s2", { state: "down" }), replica("s3", { state: "down" })]
     }
   ])
   assert.strictEqual(firstStep(view, ["p"], { acceptsLoss: true, allowsDowntime: true })._tag, "Wait")
   assert.deepStrictEqual(firstStep(view, ["p", "r", "s1", "s2", "s3"]).turn?.nodes, ["s2"])
 })
 
-it("takes --accept-loss for a single copy that is not known to be saved", () => {
-  const view = viewWith([led("main", copy("p", { mayBeVolatile: true }))])
+it("takes --accept-loss for a single replica that is not known to be saved", () => {
+  const view = viewWith([led("main", replica("p", { mayBeVolatile: true }))])
   assert.match(firstStep(view, ["p"], { allowsDowntime: true }).reasons?.[0], /may be lost.*--accept-loss/)
   assert.strictEqual(firstStep(view, ["p"], { acceptsLoss: true })._tag, "Begin")
 })
 
 it("does not count a replica that comes back as a primary of its own", () => {
-  const before = viewWith([led("p", copy("p"), copy("r"))])
+  const before = viewWith([led("p", replica("p"), replica("r"))])
   const request = {
     ...requestOf(plainTerms, { done: [], left: ["r"] }, before),
     turn: { nodes: ["r"], members: ["r"] },
     result: { before: before.nodes, groups: before.reading.groups, seenDown: [] }
   }
   const stepWith = (...groups) => nextStep(request, viewWith(groups, { r: "new" }))
-  assert.match(stepWith(led("p", copy("p")), led("r", copy("r"))).reasons?.[0], /r no longer replicates p/)
-  assert.strictEqual(stepWith(led("p", copy("p"), copy("r")))._tag, "EndTurn")
-  assert.strictEqual(stepWith(led("p", copy("r"), copy("p")))._tag, "EndTurn")
+  assert.match(stepWith(led("p", replica("p")), led("r", replica("r"))).reasons?.[0], /r no longer replicates p/)
+  assert.strictEqual(stepWith(led("p", replica("p"), replica("r")))._tag, "EndTurn")
+  assert.strictEqual(stepWith(led("p", replica("r"), replica("p")))._tag, "EndTurn")
 })
 
 const unread = (blocks) => [{ what: "the fuse", needs: "a lamp", blocks }]
@@ -253,7 +253,7 @@ it("waits for a fact that becomes unreadable halfway", () => {
   })
 })
 
-it("returns no leadership to a faulty copy, instead of refusing at the very end", () => {
+it("returns no leadership to a faulty replica, instead of refusing at the very end", () => {
   const findings = [{ code: "x.disk", level: "problem", members: ["p1"], summary: "full", impairs: "copy" } as const]
   assert.include(simulate({ ...shards, findings }, ["p1"]), { end: "Done", handOverCount: 1 })
 })
@@ -275,7 +275,9 @@ it.each([
 })
 
 const stepWithUnfit = (isTemporary) =>
-  firstStep(viewWith([led("main", copy("p"), copy("r", { unfit: { reason: "is not ready", isTemporary } }))]), ["p"])
+  firstStep(viewWith([led("main", replica("p"), replica("r", { unfit: { reason: "is not ready", isTemporary } }))]), [
+    "p"
+  ])
 
 it("waits for a successor whose unfitness ends by itself, and refuses any other", () => {
   assert.deepStrictEqual(stepWithUnfit(true), { _tag: "Wait", reasons: ["not ok to stop p: r is not ready"] })
@@ -283,7 +285,9 @@ it("waits for a successor whose unfitness ends by itself, and refuses any other"
 })
 
 it("calls a refused connection no fault until the node is overdue, and then says what check knows", () => {
-  const [before, down] = ["current", "down"].map((state) => viewWith([led("main", copy("p"), copy("r", { state }))]))
+  const [before, down] = ["current", "down"].map((state) =>
+    viewWith([led("main", replica("p"), replica("r", { state }))])
+  )
   const stepAfter = (atMillis) =>
     nextStep(
       {
@@ -303,7 +307,7 @@ it("calls a refused connection no fault until the node is overdue, and then says
 })
 
 it("ends without moving a group back to a leader that its successor has made unfit", () => {
-  const view = viewWith([led("main", copy("r"), copy("p", { unfit: { reason: "has a smaller maxmemory" } }))])
+  const view = viewWith([led("main", replica("r"), replica("p", { unfit: { reason: "has a smaller maxmemory" } }))])
   const request = requestOf(plainTerms, { done: ["p"], left: [], homes: { "group main": "p" } }, view)
   assert.strictEqual(nextStep(request, { ...view, chooserOf: () => "we" })._tag, "Done")
 })

@@ -53,7 +53,7 @@ it("selects by name or alias, each node once, and refuses an unknown name", () =
   assert.strictEqual(selectNodes(all, ["n9"]).mistake, "the engine has no node n9; nodes: n1 and n2")
 })
 
-it("a silence proves a restart only where there is no run id", () => {
+it("a missing response proves a restart only where there is no run id", () => {
   assert.isFalse(hasRestarted("a", node("n1", { runId: "a" }), true))
   assert.isFalse(hasRestarted("a", node("n1"), true))
   assert.isTrue(hasRestarted("a", node("n1", { runId: "b" }), false))

@@ -43,10 +43,10 @@ export const simulate = (
   const isUp = (name) => now >= lives.get(name).upAt
   const isCurrent = (name) => now >= lives.get(name).currentAt
   const stateOf = (name) => (isCurrent(name) ? "current" : isUp(name) ? "behind" : "down")
-  const copyOf = (member, isVolatile?) => ({ member, canLead: true, state: stateOf(member), isVolatile }) as const
+  const replicaOf = (member, isVolatile?) => ({ member, canLead: true, state: stateOf(member), isVolatile }) as const
 
   const view = (): View => {
-    const primaries = groups.filter(({ rule }) => rule === "promotion").map(({ leader }) => copyOf(leader))
+    const primaries = groups.filter(({ rule }) => rule === "promotion").map(({ leader }) => replicaOf(leader))
     const reading = {
       members: members.map((name) =>
         isUp(name)
@@ -59,7 +59,7 @@ export const simulate = (
           name,
           rule,
           leader,
-          copies: copies.map((one) => copyOf(one, isVolatile))
+          copies: copies.map((one) => replicaOf(one, isVolatile))
         })),
         ...(primaries.length === 0 ? [] : [{ kind: "vote", name: "of all", rule: "vote", copies: primaries } as const])
       ],

@@ -62,11 +62,11 @@ const makeWorld = Effect.gen(function* () {
     owners,
     readings,
     pause: decisions.decide({ _tag: "pause", untilMillis: 3_600_000 }),
-    /** Drains a node while slots are on their way for some looks. */
-    drain: (node: string, looks: number) =>
+    /** Drains a node while slots are on their way for some polls. */
+    drain: (node: string, polls: number) =>
       Effect.suspend(() => {
         drained = [node]
-        onTheirWay = looks
+        onTheirWay = polls
         return decisions.decide({ _tag: "drain", node })
       })
   }

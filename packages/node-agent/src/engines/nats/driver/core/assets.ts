@@ -1,8 +1,8 @@
 /** The meta group, streams and consumers of an inspection, each as its leader sees it, or else as any replica does. */
-import type { NatsLook } from "../NatsSurvey.ts"
+import type { NatsPoll } from "../NatsSurvey.ts"
 import type { Cluster, Consumer, JetStreamReport, Peer, Stream } from "../reports.ts"
-import type { Look } from "./Look.ts"
 import { lostContact } from "./natsAnswers.ts"
+import type { Poll } from "./Poll.ts"
 
 /** Something that JetStream keeps on one or several servers. */
 export interface Asset {
@@ -15,8 +15,8 @@ export interface Asset {
   readonly peers: ReadonlyArray<Peer>
   readonly stream?: Stream
   readonly consumer?: Consumer
-  /** Of a stream: what each server said about its own copy. */
-  readonly copies?: ReadonlyArray<Held<Stream>>
+  /** Of a stream: what each server said about its own replica. */
+  readonly replicas?: ReadonlyArray<Held<Stream>>
 }
 
 /** What one server reports about something that it holds. */
@@ -26,18 +26,18 @@ export interface Held<A> {
 }
 
 /** The meta group first, if the system account shows it. */
-export const assetsOf = (look: Look): ReadonlyArray<Asset> => {
-  const reports = look.system?.jetStream ?? []
+export const assetsOf = (poll: Poll): ReadonlyArray<Asset> => {
+  const reports = poll.system?.jetStream ?? []
   const metas = reports.flatMap(({ data, server }) =>
     data.meta_cluster === undefined ? [] : [{ server, held: { cluster: data.meta_cluster } }]
   )
-  const reported = reportedAssets(reports, look.account, unreported(look))
+  const reported = reportedAssets(reports, poll.account, unreported(poll))
   const isReported = new Set(reported.map(({ kind, name }) => `${kind} ${name}`))
-  return withNames(look, [
-    ...(metas.length === 0 ? [] : [{ kind: "group" as const, name: "meta", ...metaView(look, metas) }]),
+  return withNames(poll, [
+    ...(metas.length === 0 ? [] : [{ kind: "group" as const, name: "meta", ...metaView(poll, metas) }]),
     ...reported,
     // The list has a stream without any server if the meta leader has not met its only one.
-    ...listedAssets(look).filter((one) => holdersOf(one).length > 0 && !isReported.has(`${one.kind} ${one.name}`))
+    ...listedAssets(poll).filter((one) => holdersOf(one).length > 0 && !isReported.has(`${one.kind} ${one.name}`))
   ])
 }
 
@@ -45,19 +45,19 @@ export const assetsOf = (look: Look): ReadonlyArray<Asset> => {
  * If the leader has not reported, its followers' view counts, but only if it lists every voter. Older servers list
  * none.
  */
-const metaView = (look: Look, metas: ReadonlyArray<Held<{ readonly cluster: Cluster }>>) => {
-  const view = leadersView(metas, unreported(look))
-  return view.peers.length + 1 === metaSizeOf(look) ? view : leadersView(metas)
+const metaView = (poll: Poll, metas: ReadonlyArray<Held<{ readonly cluster: Cluster }>>) => {
+  const view = leadersView(metas, unreported(poll))
+  return view.peers.length + 1 === metaSizeOf(poll) ? view : leadersView(metas)
 }
 
 /** The servers that take clients, but whose reports do not arrive, as when the entry has no route to them. */
-export const unreported = ({ contacts, system }: NatsLook): ReadonlyArray<string> =>
+export const unreported = ({ contacts, system }: NatsPoll): ReadonlyArray<string> =>
   (system === undefined ? [] : contacts)
     .flatMap(({ info, silence }) => (info?.jetstream === true && silence === undefined ? [info.server_name] : []))
     .filter((name) => !(system?.jetStream ?? []).some(({ server }) => server.name === name))
 
 /** A leader that has restarted knows a dead server only by its peer id, while other leaders still know its name. */
-const withNames = ({ contacts, nameOfPeer }: Look, assets: ReadonlyArray<Asset>): ReadonlyArray<Asset> => {
+const withNames = ({ contacts, nameOfPeer }: Poll, assets: ReadonlyArray<Asset>): ReadonlyArray<Asset> => {
   const greeted = contacts.flatMap(({ info }) => info?.server_name ?? [])
   const names = new Map<string, string>()
   for (const { name, peer } of assets.flatMap(({ peers }) => peers))
@@ -74,23 +74,23 @@ const withNames = ({ contacts, nameOfPeer }: Look, assets: ReadonlyArray<Asset>)
 /** Whether the leader has just heard from the replica. */
 export const isHeard = ({ active = 0, current = false, offline = false }: Peer): boolean =>
   (current || active > 0) &&
-  lostContact({ isCurrent: current, isOffline: offline, silentMillis: active / 1e6 }) === undefined
+  lostContact({ isCurrent: current, isOffline: offline, sinceContactMillis: active / 1e6 }) === undefined
 
 /** The servers that hold it. */
 export const holdersOf = ({ leader, peers }: Asset): ReadonlyArray<string> =>
   [...(leader === undefined ? [] : [leader]), ...peers.map(({ name }) => name)].toSorted()
 
 /** How many voters the meta group has; 0 if that is not known. */
-export const metaSizeOf = ({ system }: Look): number =>
+export const metaSizeOf = ({ system }: Poll): number =>
   Math.max(0, ...(system?.jetStream ?? []).map(({ data }) => data.meta_cluster?.cluster_size ?? 0))
 
 /**
  * Whether this is a meta group without a leader that has more or fewer voters than the servers name. Then a count of
  * those that run proves nothing.
  */
-export const hasUncertainVoters = (look: Look, { kind, leader, peers }: Asset): boolean => {
-  const { streams } = look
-  const size = metaSizeOf(look)
+export const hasUncertainVoters = (poll: Poll, { kind, leader, peers }: Asset): boolean => {
+  const { streams } = poll
+  const size = metaSizeOf(poll)
   const isLeaderless = leader === undefined && "failure" in streams && streams.failure === "noMetaLeader"
   return kind === "group" && isLeaderless && size > 0 && size !== peers.length
 }
@@ -113,7 +113,7 @@ const named = (one: Peer): Peer =>
 
 const peersOf = (cluster: Cluster | null | undefined): ReadonlyArray<Peer> => (cluster?.replicas ?? []).map(named)
 
-const listedAssets = ({ consumers, entry, streams }: Look): ReadonlyArray<Asset> => {
+const listedAssets = ({ consumers, entry, streams }: Poll): ReadonlyArray<Asset> => {
   const assetOf = (name: string, listed: Consumer | Stream): Asset => ({
     name,
     ...("state" in listed ? { kind: "stream", stream: listed } : { kind: "consumer", consumer: listed }),
@@ -151,17 +151,17 @@ const reportedAssets = (
   )
   const own = account ?? (all.every(({ id }) => id === all[0]?.id) ? all[0]?.id : undefined)
   const streams = Map.groupBy(all, ({ held, id }) => (id === own ? held.config.name : `${id}/${held.config.name}`))
-  return [...streams].flatMap(([name, copies]) => streamWithConsumers(name, copies, unheard))
+  return [...streams].flatMap(([name, replicas]) => streamWithConsumers(name, replicas, unheard))
 }
 
 const streamWithConsumers = (
   name: string,
-  copies: ReadonlyArray<Held<Stream>>,
+  replicas: ReadonlyArray<Held<Stream>>,
   unheard: ReadonlyArray<string>
 ): ReadonlyArray<Asset> => {
-  const view = leadersView(copies, unheard)
-  const stream = (copies.find(({ server }) => server.name === view.leader) ?? copies[0])?.held
-  const consumers = copies.flatMap(({ held, server }) =>
+  const view = leadersView(replicas, unheard)
+  const stream = (replicas.find(({ server }) => server.name === view.leader) ?? replicas[0])?.held
+  const consumers = replicas.flatMap(({ held, server }) =>
     (held.consumer_detail ?? []).filter(isDurable).map((consumer) => ({ server, held: consumer }))
   )
   const consumerOf = ([own, held]: readonly [string, typeof consumers]): Asset => {
@@ -170,7 +170,7 @@ const streamWithConsumers = (
     return { kind: "consumer", name: `${name}/${own}`, ...seen, ...(consumer && { consumer }) }
   }
   return [
-    { kind: "stream", name, copies, ...view, ...(stream && { stream }) },
+    { kind: "stream", name, replicas, ...view, ...(stream && { stream }) },
     ...[...Map.groupBy(consumers, ({ held }) => held.name)].map(consumerOf)
   ]
 }

@@ -2,10 +2,10 @@
 import type { EngineMember } from "@coterie/election"
 import type { PeerFacts } from "@coterie/election/driver"
 
-import type { NatsLook, NatsSurvey } from "../NatsSurvey.ts"
+import type { NatsPoll, NatsSurvey } from "../NatsSurvey.ts"
 import type { Stream } from "../reports.ts"
 import { type Asset, assetsOf } from "./assets.ts"
-import { type Look, type NameOfPeer, withSearch } from "./Look.ts"
+import { type Poll, type NameOfPeer, withSearch } from "./Poll.ts"
 import { type Isolation, isolationOf, type RouteGap, routeGapsOf } from "./routes.ts"
 import { isCoreNats, membersOf, missingServers, withoutJetStream } from "./servers.ts"
 import { millisOf } from "./times.ts"
@@ -13,8 +13,8 @@ import { millisOf } from "./times.ts"
 /** A stream with its configuration and state. */
 export type StreamAsset = Asset & { readonly stream: Stream }
 
-/** The first look, and what follows from it. */
-export interface NatsFacts extends Look, PeerFacts {
+/** The first poll, and what follows from it. */
+export interface NatsFacts extends Poll, PeerFacts {
   readonly members: ReadonlyArray<EngineMember>
   readonly assets: ReadonlyArray<Asset>
   /** Only the system account shows it. */
@@ -28,23 +28,23 @@ export interface NatsFacts extends Look, PeerFacts {
   readonly turnedOff: ReadonlyArray<string>
   readonly routeGaps: ReadonlyArray<RouteGap>
   readonly isolation: Isolation | undefined
-  /** The second look, with its streams that have a leader. */
-  readonly later: (NatsLook & Pick<NatsFacts, "ledStreams">) | undefined
+  /** The second poll, with its streams that have a leader. */
+  readonly later: (NatsPoll & Pick<NatsFacts, "ledStreams">) | undefined
 }
 
 /** The order in which the servers answered changes nothing. */
 export const factsOf = ({ atMillis, later, search, ...survey }: NatsSurvey, nameOfPeer: NameOfPeer): NatsFacts => {
-  const first = lookOf(survey.look, nameOfPeer)
-  const look = search ? withSearch(first, search, missingServers(membersOf(first, assetsOf(first)))) : first
-  const assets = assetsOf(look)
-  const members = membersOf(look, assets)
+  const first = pollOf(survey.look, nameOfPeer)
+  const poll = search ? withSearch(first, search, missingServers(membersOf(first, assetsOf(first)))) : first
+  const assets = assetsOf(poll)
+  const members = membersOf(poll, assets)
   const meta = assets[0]?.kind === "group" ? assets[0] : undefined
-  const isCore = isCoreNats(look)
-  const routeGaps = routeGapsOf(look)
-  const isolation = isolationOf(look, members, meta)
+  const isCore = isCoreNats(poll)
+  const routeGaps = routeGapsOf(poll)
+  const isolation = isolationOf(poll, members, meta)
   const unrouted = isolation === undefined ? routeGaps.flatMap((gap) => gap.members) : members.map(({ name }) => name)
   return {
-    ...look,
+    ...poll,
     nowMillis: atMillis,
     isThorough: survey.isThorough === true,
     members,
@@ -52,16 +52,16 @@ export const factsOf = ({ atMillis, later, search, ...survey }: NatsSurvey, name
     meta,
     ledStreams: ledStreamsOf(assets),
     isCore,
-    turnedOff: isCore ? [] : withoutJetStream(look, members),
+    turnedOff: isCore ? [] : withoutJetStream(poll, members),
     routeGaps,
     isolation,
-    peers: peersOf(look, unrouted),
-    later: later && { ...later, ledStreams: ledStreamsOf(assetsOf(lookOf(later, nameOfPeer))) }
+    peers: peersOf(poll, unrouted),
+    later: later && { ...later, ledStreams: ledStreamsOf(assetsOf(pollOf(later, nameOfPeer))) }
   }
 }
 
-const lookOf = ({ system, ...look }: NatsLook, nameOfPeer: NameOfPeer): Look => ({
-  ...look,
+const pollOf = ({ system, ...poll }: NatsPoll, nameOfPeer: NameOfPeer): Poll => ({
+  ...poll,
   system: system && {
     ...system,
     jetStream: system.jetStream.toSorted((a, b) => (a.server.name < b.server.name ? -1 : 1))
@@ -77,7 +77,7 @@ const lookOf = ({ system, ...look }: NatsLook, nameOfPeer: NameOfPeer): Look => 
  * cannot connect. If they have a route all the same, they skip that check, unless a reload has brought the certificates
  * in since.
  */
-const peersOf = ({ routePorts, system }: Look, unrouted: ReadonlyArray<string>): PeerFacts["peers"] => {
+const peersOf = ({ routePorts, system }: Poll, unrouted: ReadonlyArray<string>): PeerFacts["peers"] => {
   const misnamed = routePorts.filter(({ chain }) => chain[0]?.isForOtherHost === true).map(({ name }) => name)
   const isReloaded = (system?.servers ?? []).some(
     ({ data, server }) => misnamed.includes(server.name) && millisOf(data.config_load_time) > millisOf(data.start)

@@ -27,7 +27,7 @@ interface Context {
   readonly hosts: ReadonlyArray<Host>
 }
 
-/** The groups that the look can judge. */
+/** The groups that the poll can judge. */
 export const groupsOf = (facts: NatsFacts): ReadonlyArray<ReplicaGroup> => {
   const { assets, entry, isCore, isolation, members, meta, streams, turnedOff } = facts
   if (isCore) return []
@@ -77,9 +77,9 @@ const groupOf = (facts: NatsFacts, asset: Asset, context: Context): ReplicaGroup
  * Removing messages, even all of them, keeps a stream's last sequence. Only the leader's counts, since a follower may
  * still be copying.
  */
-const positionOf = ({ copies, leader, stream }: Asset): Pick<ReplicaGroup, "position"> => {
+const positionOf = ({ replicas, leader, stream }: Asset): Pick<ReplicaGroup, "position"> => {
   if (stream === undefined) return {}
-  const isFromLeader = leader !== undefined && (copies?.some(({ server }) => server.name === leader) ?? true)
+  const isFromLeader = leader !== undefined && (replicas?.some(({ server }) => server.name === leader) ?? true)
   const value = isFromLeader ? stream.state.last_seq : undefined
   return { position: { name: "last sequence", value, created: stream.created } }
 }
@@ -99,7 +99,7 @@ const stateOf = (facts: NatsFacts, asset: Asset, member: string, { stuck, up }: 
   const peer = asset.peers.find((one) => one.name === member)
   if (peer === undefined) return stuck.has(member) ? "unknown" : "current"
   if (!up.has(member)) return "down"
-  // Without a leader, nobody knows how far a copy has come.
+  // Without a leader, nobody knows how far a replica has come.
   if (asset.leader === undefined) return peer.offline === true ? "cutOff" : "behind"
   if (!isHeard(peer)) return "cutOff"
   if (stuck.has(member)) return "unknown"
@@ -133,9 +133,9 @@ const excusedByRescue = ({ system }: NatsFacts, meta: Asset, { up }: Context): R
 
 /** The servers that NATS would use if the stream were placed anew. */
 const candidatesOf = (asset: Asset, { hosts, up }: Context): ReadonlyArray<string> | undefined => {
-  const { copies, stream } = asset
+  const { replicas, stream } = asset
   if (stream === undefined) return undefined
-  const holder = copies?.[0]?.server
+  const holder = replicas?.[0]?.server
   if (holder === undefined) return (stream.config.placement?.tags ?? []).length === 0 ? [...up] : undefined
   const replica = { stream, cluster: holder.cluster, staying: [] }
   const fitting = hosts.filter((host) => up.has(host.name) && whyMayNotTake(host, replica)?.isEnforced !== true)

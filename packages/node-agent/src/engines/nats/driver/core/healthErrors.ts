@@ -1,5 +1,5 @@
 /** Parses the errors of the servers' own health checks. */
-import type { NatsLook } from "../NatsSurvey.ts"
+import type { NatsPoll } from "../NatsSurvey.ts"
 import type { HealthReport } from "../reports.ts"
 import type { Asset } from "./assets.ts"
 
@@ -8,13 +8,13 @@ export const errorsIn = (report: HealthReport | undefined): ReadonlyArray<string
   (report?.data.errors ?? []).flatMap(({ error }) => error ?? []).toSorted()
 
 /** The errors of this server's health check, sorted. */
-export const errorsOf = ({ system }: NatsLook, name: string): ReadonlyArray<string> =>
+export const errorsOf = ({ system }: NatsPoll, name: string): ReadonlyArray<string> =>
   errorsIn(system?.health.find(({ server }) => server.name === name))
 
 /** Whether the error says that JetStream is configured, but turned off. */
 export const isAboutOff = (error: string): boolean => error.includes("(10076)")
 
-/** Whether the error only says that a copy is catching up. Any error of a stream begins with "is not current". */
+/** Whether the error only says that a replica is catching up. Any error of a stream begins with "is not current". */
 export const isAboutProgress = (error: string): boolean => /is not current$|catching up$|node unhealthy$/.test(error)
 
 /** Whether the server is not current with the meta leader. Its health check then ends before it looks at any stream. */
@@ -39,8 +39,8 @@ export const isAboutUnassigned = (error: string): boolean =>
   /^JetStream (stream ".+" not found on account ".+"|account ".+" not found)$/.test(error)
 
 /**
- * Whether the error says that the server's copy of this is not current. An error always names the account, and an
- * asset's name may not.
+ * Whether the error says that the server's replica of this asset is not current. An error always names the account, and
+ * an asset's name may not.
  */
 export const isAbout = ({ kind, name }: Asset, error: string): boolean => {
   if (kind === "group") return error.includes("is not current with the meta leader")

@@ -1,10 +1,10 @@
 /** The state that one inspection passes to the next. */
 import type { EngineReading } from "@coterie/election"
 
-import type { NatsLook } from "../NatsSurvey.ts"
+import type { NatsPoll } from "../NatsSurvey.ts"
 
 /**
- * An ordinary account cannot see that a server was removed. So a silent server that holds none of its streams is
+ * An ordinary account cannot see that a server was removed. So an unreachable server that holds none of its streams is
  * forgotten after this time.
  */
 const forgetMillis = 900_000
@@ -14,14 +14,14 @@ export interface Memory {
   /** By name: where the server was, and when it last answered or held something. */
   readonly servers: ReadonlyMap<string, { readonly address: string | undefined; readonly seenAtMillis: number }>
   /** The local server when it was last asked, or else the first that was. Its cluster is ours. */
-  readonly entry?: NatsLook["entry"]
+  readonly entry?: NatsPoll["entry"]
   readonly streamCount?: number | undefined
 }
 
 /** The memory after one more inspection. */
 export const remember = (
   memory: Memory,
-  { contacts: [local], entry, streams }: NatsLook,
+  { contacts: [local], entry, streams }: NatsPoll,
   { groups, members }: EngineReading,
   nowMillis: number
 ): Memory => {

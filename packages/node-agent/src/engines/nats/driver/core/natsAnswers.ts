@@ -75,20 +75,20 @@ export interface ReplicaHealth {
   readonly isCurrent: boolean
   readonly isOffline: boolean
   /** Since the leader last heard from it; undefined when it cannot tell. */
-  readonly silentMillis: number | undefined
+  readonly sinceContactMillis: number | undefined
 }
 
 /**
- * Silence after which a JetStream leader no longer counts on a replica: it would say yes, and hand over to another one
- * or to nobody.
+ * Time without a response after which a JetStream leader no longer counts on a replica: it would say yes, and hand over
+ * to another one or to nobody.
  */
 const lostMillis = 3000
 
 /** Why the leader does not reach a replica; undefined when it does. */
-export const lostContact = ({ isOffline, silentMillis }: ReplicaHealth): string | undefined => {
+export const lostContact = ({ isOffline, sinceContactMillis }: ReplicaHealth): string | undefined => {
   if (isOffline) return "its leader calls it offline"
-  return silentMillis !== undefined && silentMillis > lostMillis
-    ? `its leader has not heard from it for ${Math.round(silentMillis)} ms`
+  return sinceContactMillis !== undefined && sinceContactMillis > lostMillis
+    ? `its leader has not heard from it for ${Math.round(sinceContactMillis)} ms`
     : undefined
 }
 

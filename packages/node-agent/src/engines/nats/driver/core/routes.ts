@@ -1,7 +1,7 @@
 /** Which servers lack routes. NATS forwards a message over one route only, so each server needs a route to every other. */
 import type { EngineMember } from "@coterie/election"
 
-import type { NatsLook } from "../NatsSurvey.ts"
+import type { NatsPoll } from "../NatsSurvey.ts"
 import { type Asset, isHeard, unreported } from "./assets.ts"
 
 /** Routes that do not work. */
@@ -24,14 +24,14 @@ export interface Isolation {
 }
 
 /** From the best evidence that there is. */
-export const routeGapsOf = (look: NatsLook): ReadonlyArray<RouteGap> =>
-  [missingRoutes, strays, tooFewRoutes].map((find) => find(look)).find(({ length }) => length > 0) ?? []
+export const routeGapsOf = (poll: NatsPoll): ReadonlyArray<RouteGap> =>
+  [missingRoutes, strays, tooFewRoutes].map((find) => find(poll)).find(({ length }) => length > 0) ?? []
 
 /**
- * The ids of the servers that hear another one, and are heard by it. Only their silence proves something: after a
- * reload of its configuration, a server misses roll calls over routes that work.
+ * The ids of the servers that hear another one, and are heard by it. Only their missing replies prove something: after
+ * a reload of its configuration, a server misses roll calls over routes that work.
  */
-export const inTouch = ({ heardBy = new Map() }: NatsLook): ReadonlyArray<string> =>
+export const inTouch = ({ heardBy = new Map() }: NatsPoll): ReadonlyArray<string> =>
   [...heardBy].flatMap(([id, heard]) =>
     [...heardBy].some(([other, theirs]) => other !== id && heard.has(other) && theirs.has(id)) ? [id] : []
   )
@@ -40,8 +40,8 @@ export const inTouch = ({ heardBy = new Map() }: NatsLook): ReadonlyArray<string
  * A server advertises the client addresses of exactly those servers that it has a route to. A listed route may still
  * carry nothing.
  */
-const missingRoutes = (look: NatsLook): ReadonlyArray<RouteGap> => {
-  const { contacts, entry, heardBy } = look
+const missingRoutes = (poll: NatsPoll): ReadonlyArray<RouteGap> => {
+  const { contacts, entry, heardBy } = poll
   const running = contacts.flatMap(({ address, info, silence }) =>
     info === undefined || silence !== undefined || info.cluster !== entry?.cluster
       ? []
@@ -52,7 +52,7 @@ const missingRoutes = (look: NatsLook): ReadonlyArray<RouteGap> => {
     [one, other].every(({ address, advertised }) => advertised.includes(address)) &&
     !one.advertised.includes(other.address)
   const isUnheard = (one: Server, other: Server) => heardBy?.get(one.id)?.has(other.id) === false
-  const witnesses = inTouch(look)
+  const witnesses = inTouch(poll)
   const isDead = (one: Server, other: Server) =>
     isUnheard(one, other) && isUnheard(other, one) && [one, other].some(({ id }) => witnesses.includes(id))
   const lacking = new Map(
@@ -76,24 +76,24 @@ const missingRoutes = (look: NatsLook): ReadonlyArray<RouteGap> => {
 }
 
 /** The servers that have routes only to those that have reported. */
-const withoutOtherRoutes = ({ entry, system }: NatsLook): ReadonlyArray<string> => {
+const withoutOtherRoutes = ({ entry, system }: NatsPoll): ReadonlyArray<string> => {
   const near = (system?.servers ?? []).filter(({ server }) => server.cluster === entry?.cluster)
   return near.flatMap(({ data, server }) => ((data.remotes ?? Infinity) < near.length ? [server.name] : []))
 }
 
 /** The servers that run, and that the entry has no route to. */
-const unrouted = (look: NatsLook): ReadonlyArray<string> =>
-  withoutOtherRoutes(look).includes(look.entry?.server_name ?? "") ? unreported(look) : []
+const unrouted = (poll: NatsPoll): ReadonlyArray<string> =>
+  withoutOtherRoutes(poll).includes(poll.entry?.server_name ?? "") ? unreported(poll) : []
 
 /** Where the servers advertise nothing. */
-const strays = (look: NatsLook): ReadonlyArray<RouteGap> => {
-  const { contacts, entry } = look
-  return unrouted(look)
+const strays = (poll: NatsPoll): ReadonlyArray<RouteGap> => {
+  const { contacts, entry } = poll
+  return unrouted(poll)
     .filter((name) => contacts.some(({ info }) => info?.server_name === name && info.cluster === entry?.cluster))
-    .map((name) => ({ members: [name], others: withoutOtherRoutes(look) }))
+    .map((name) => ({ members: [name], others: withoutOtherRoutes(poll) }))
 }
 
-const tooFewRoutes = ({ system }: NatsLook): ReadonlyArray<RouteGap> => {
+const tooFewRoutes = ({ system }: NatsPoll): ReadonlyArray<RouteGap> => {
   const all = system?.servers ?? []
   const members = all
     .filter(
@@ -105,22 +105,22 @@ const tooFewRoutes = ({ system }: NatsLook): ReadonlyArray<RouteGap> => {
   return members.length === 0 || new Set(members).size < members.length ? [] : [{ members, others: [] }]
 }
 
-/** Undefined if the look shows the majority's view. */
+/** Undefined if the poll shows the majority's view. */
 export const isolationOf = (
-  look: NatsLook,
+  poll: NatsPoll,
   members: ReadonlyArray<EngineMember>,
   meta: Asset | undefined
-): Isolation | undefined => withoutLeader(look, members) ?? outnumbered(look, meta) ?? unheard(look, members)
+): Isolation | undefined => withoutLeader(poll, members) ?? outnumbered(poll, meta) ?? unheard(poll, members)
 
-const reported = ({ system }: NatsLook): ReadonlyArray<string> =>
+const reported = ({ system }: NatsPoll): ReadonlyArray<string> =>
   (system?.jetStream ?? []).map(({ server }) => server.name)
 
-const withoutLeader = (look: NatsLook, members: ReadonlyArray<EngineMember>): Isolation | undefined => {
-  const { entry, streams, system } = look
+const withoutLeader = (poll: NatsPoll, members: ReadonlyArray<EngineMember>): Isolation | undefined => {
+  const { entry, streams, system } = poll
   const isLed = system?.jetStream.some(({ data, server }) => data.meta_cluster?.leader === server.name)
   if (entry?.cluster === undefined || !("failure" in streams) || isLed === true) return undefined
-  const far = unrouted(look)
-  if (far.length > 0) return { near: reported(look), far }
+  const far = unrouted(poll)
+  if (far.length > 0) return { near: reported(poll), far }
   const { connect_urls, server_name: name } = entry
   const remotes = system?.servers.find(({ server }) => server.name === name)?.data.remotes
   const isAlone =
@@ -130,9 +130,9 @@ const withoutLeader = (look: NatsLook, members: ReadonlyArray<EngineMember>): Is
 }
 
 /** Routes whose packets are dropped stay open for a while, and a former meta leader still lists the streams. */
-const outnumbered = (look: NatsLook, meta: Asset | undefined): Isolation | undefined => {
-  const near = reported(look)
-  const far = unreported(look)
+const outnumbered = (poll: NatsPoll, meta: Asset | undefined): Isolation | undefined => {
+  const near = reported(poll)
+  const far = unreported(poll)
   const isInTouch =
     meta?.leader !== undefined &&
     (far.includes(meta.leader) || meta.peers.some((peer) => far.includes(peer.name) && isHeard(peer)))
@@ -140,8 +140,8 @@ const outnumbered = (look: NatsLook, meta: Asset | undefined): Isolation | undef
 }
 
 /** Just after a cut, a former leader still counts its followers as active, but the roll call already goes unanswered. */
-const unheard = (look: NatsLook, members: ReadonlyArray<EngineMember>): Isolation | undefined => {
-  const gap = missingRoutes(look).find(({ members: [worst] }) => worst === look.entry?.server_name)
+const unheard = (poll: NatsPoll, members: ReadonlyArray<EngineMember>): Isolation | undefined => {
+  const gap = missingRoutes(poll).find(({ members: [worst] }) => worst === poll.entry?.server_name)
   return gap?.areOpen === true && 2 * gap.others.length > members.length
     ? { near: gap.members.slice(0, 1), far: gap.others, areOpen: true }
     : undefined

@@ -2,11 +2,11 @@
 import type { EngineMember, MemberSilence } from "@coterie/election"
 
 import type { ServerInfo } from "../greeting.ts"
-import type { Contact, NatsLook } from "../NatsSurvey.ts"
+import type { Contact, NatsPoll } from "../NatsSurvey.ts"
 import type { JetStreamReport } from "../reports.ts"
 import { type Asset, holdersOf, isHeard } from "./assets.ts"
 import { errorsOf, isAboutOff } from "./healthErrors.ts"
-import type { Look } from "./Look.ts"
+import type { Poll } from "./Poll.ts"
 
 /** A server at its limit of connections runs, and has a finding of its own. */
 export const isFull = ({ silence }: Contact): boolean => /maximum connections/i.test(silence?.detail ?? "")
@@ -16,25 +16,25 @@ export const isRunning = ({ isReachedByPeers, silence }: EngineMember): boolean 
   silence === undefined || isReachedByPeers === true || silence.cause === "login" || silence.cause === "certificate"
 
 /** The greetings of the servers in the entry's cluster. */
-export const routedServers = ({ contacts, entry }: Look): ReadonlyArray<ServerInfo> =>
+export const routedServers = ({ contacts, entry }: Poll): ReadonlyArray<ServerInfo> =>
   contacts.flatMap(({ info }) => (info?.cluster !== undefined && info.cluster === entry?.cluster ? [info] : []))
 
 /**
  * Whether no server is set up for JetStream. Servers that have turned it off still take its requests, and fail their
  * health check.
  */
-export const isCoreNats = (look: NatsLook): boolean =>
-  "failure" in look.streams &&
-  look.streams.failure === "noJetStream" &&
-  look.remembered.size === 0 &&
-  look.contacts.every(({ info }) => info?.jetstream !== true) &&
-  (look.system?.jetStream ?? []).every(
-    ({ data, server }) => data.disabled === true && !errorsOf(look, server.name).some(isAboutOff)
+export const isCoreNats = (poll: NatsPoll): boolean =>
+  "failure" in poll.streams &&
+  poll.streams.failure === "noJetStream" &&
+  poll.remembered.size === 0 &&
+  poll.contacts.every(({ info }) => info?.jetstream !== true) &&
+  (poll.system?.jetStream ?? []).every(
+    ({ data, server }) => data.disabled === true && !errorsOf(poll, server.name).some(isAboutOff)
   )
 
 /** The members that run, but not JetStream. */
 export const withoutJetStream = (
-  { contacts, system }: Look,
+  { contacts, system }: Poll,
   members: ReadonlyArray<EngineMember>
 ): ReadonlyArray<string> =>
   members
@@ -49,10 +49,10 @@ export const withoutJetStream = (
     .map(({ name }) => name)
 
 /** The servers that run JetStream, or should, sorted by name. Where none should, all servers. */
-export const membersOf = (look: Look, assets: ReadonlyArray<Asset>): ReadonlyArray<EngineMember> => {
-  const heard = heardFrom(look, assets)
-  const members = namesOf(look, assets).map((name) => memberOf(look, name, heard.has(name)))
-  return (outOfReach(look, members, heard) ?? withUnnamed(look, members)).toSorted((a, b) => (a.name < b.name ? -1 : 1))
+export const membersOf = (poll: Poll, assets: ReadonlyArray<Asset>): ReadonlyArray<EngineMember> => {
+  const heard = heardFrom(poll, assets)
+  const members = namesOf(poll, assets).map((name) => memberOf(poll, name, heard.has(name)))
+  return (outOfReach(poll, members, heard) ?? withUnnamed(poll, members)).toSorted((a, b) => (a.name < b.name ? -1 : 1))
 }
 
 /**
@@ -60,7 +60,7 @@ export const membersOf = (look: Look, assets: ReadonlyArray<Asset>): ReadonlyArr
  * another server.
  */
 const outOfReach = (
-  { contacts: [given, ...others] }: Look,
+  { contacts: [given, ...others] }: Poll,
   members: ReadonlyArray<EngineMember>,
   heard: ReadonlySet<string>
 ): ReadonlyArray<EngineMember> | undefined => {
@@ -80,7 +80,7 @@ const outOfReach = (
  * is up to 3 s old, so it does not count for a server that the cluster has stopped advertising, which it does as soon
  * as the route closes. The other clusters of a supercluster are never advertised.
  */
-const heardFrom = ({ contacts, entry, system }: Look, assets: ReadonlyArray<Asset>): ReadonlySet<string> => {
+const heardFrom = ({ contacts, entry, system }: Poll, assets: ReadonlyArray<Asset>): ReadonlySet<string> => {
   if (system !== undefined) return new Set(system.jetStream.map(({ server }) => server.name))
   const areAllNamed = (entry?.connect_urls ?? []).length > 0 && contacts.every(({ info }) => info !== undefined)
   const isAdvertised = (name: string) => !areAllNamed || contacts.some(({ info }) => info?.server_name === name)
@@ -94,10 +94,10 @@ const heardFrom = ({ contacts, entry, system }: Look, assets: ReadonlyArray<Asse
   )
 }
 
-const namesOf = (look: Look, assets: ReadonlyArray<Asset>): ReadonlyArray<string> => {
-  const { contacts, entry, remembered, system } = look
-  if (isCoreNats(look)) {
-    const greeted = [entry ?? [], routedServers(look)].flat().map(({ server_name }) => server_name)
+const namesOf = (poll: Poll, assets: ReadonlyArray<Asset>): ReadonlyArray<string> => {
+  const { contacts, entry, remembered, system } = poll
+  if (isCoreNats(poll)) {
+    const greeted = [entry ?? [], routedServers(poll)].flat().map(({ server_name }) => server_name)
     return [...new Set([...greeted, ...(system?.jetStream ?? []).map(({ server }) => server.name)])]
   }
   const meta = assets.find(({ kind }) => kind === "group")
@@ -119,26 +119,26 @@ const remedyFor = ({ cause }: MemberSilence, greeting: Contact["info"]) =>
       }
     : {}
 
-const contactOf = (look: Look, name: string): Contact | undefined => {
-  const { contacts, remembered } = look
+const contactOf = (poll: Poll, name: string): Contact | undefined => {
+  const { contacts, remembered } = poll
   const own = contacts.filter(({ info }) => info?.server_name === name)
   return (
     own.find(({ silence }) => silence === undefined) ??
     own[0] ??
-    contacts.find(({ address }) => address === (remembered.get(name) ?? listeningAddress(look, name)))
+    contacts.find(({ address }) => address === (remembered.get(name) ?? listeningAddress(poll, name)))
   )
 }
 
-const memberOf = (look: Look, name: string, isHeardFrom: boolean): EngineMember => {
-  const { contacts, system } = look
-  const contact = contactOf(look, name)
+const memberOf = (poll: Poll, name: string, isHeardFrom: boolean): EngineMember => {
+  const { contacts, system } = poll
+  const contact = contactOf(poll, name)
   const greeting = contacts.find(({ info }) => info?.server_name === name)?.info
   const { data, server } = system?.jetStream.find((report) => report.server.name === name) ?? {}
-  const silence = silenceAt(look, name, contact, isHeardFrom)
+  const silence = silenceAt(poll, name, contact, isHeardFrom)
   return {
     name,
     address: contact?.address,
-    host: hostOf(look, name, contact),
+    host: hostOf(poll, name, contact),
     zone: zoneOf(server?.tags ?? []),
     version: server?.ver ?? greeting?.version,
     runId: server?.id ?? greeting?.server_id,
@@ -160,17 +160,17 @@ const storageOf = (data: JetStreamReport["data"] | undefined): Pick<EngineMember
 }
 
 /** The address that was given may be that of a proxy, which is not the server's host. */
-const hostOf = (look: Look, name: string, contact: Contact | undefined): string | undefined => {
+const hostOf = (poll: Poll, name: string, contact: Contact | undefined): string | undefined => {
   const advertised = contact?.info?.connect_urls
   if (contact !== undefined && (advertised === undefined || advertised.includes(contact.address))) return undefined
-  const direct = look.contacts.find(
+  const direct = poll.contacts.find(
     ({ address, info }) => info?.server_name === name && advertised?.includes(address) === true
   )
-  return direct === undefined ? listeningHost(look, name) : URL.parse(`tcp://${direct.address}`)?.hostname
+  return direct === undefined ? listeningHost(poll, name) : URL.parse(`tcp://${direct.address}`)?.hostname
 }
 
 const silenceAt = (
-  { entry }: Look,
+  { entry }: Poll,
   name: string,
   contact: Contact | undefined,
   isHeardFrom: boolean
@@ -193,14 +193,14 @@ const silenceAt = (
  * answers belongs to the server that is missing, if there is only one of each. With several, they share the cause if
  * they agree on it.
  */
-const withUnnamed = (look: Look, members: ReadonlyArray<EngineMember>): ReadonlyArray<EngineMember> => {
+const withUnnamed = (poll: Poll, members: ReadonlyArray<EngineMember>): ReadonlyArray<EngineMember> => {
   const addressless = members.filter(({ address }) => address === undefined)
   const down = addressless.filter(({ silence }) => silence !== undefined)
   // The address may as well be that of a server that only its clients cannot reach.
   const isAmbiguous = down.length < addressless.length && addressless.length > 1
-  const unnamed = isAmbiguous ? [] : unnamedContacts(look, members)
+  const unnamed = isAmbiguous ? [] : unnamedContacts(poll, members)
   const missing = unnamed.length > 0 ? addressless : down
-  const dead = unnamed.length > 0 ? unnamed : look.deadRoutes
+  const dead = unnamed.length > 0 ? unnamed : poll.deadRoutes
   const [first] = dead
   if (first?.silence === undefined || dead.length !== missing.length) return members
   if (dead.some(({ silence }) => silence?.cause !== first.silence?.cause)) return members
@@ -213,15 +213,15 @@ const withUnnamed = (look: Look, members: ReadonlyArray<EngineMember>): Readonly
 }
 
 /** The advertised addresses at which nothing answers, and that belong to no known server. */
-export const unnamedContacts = ({ contacts }: Look, members: ReadonlyArray<EngineMember>): ReadonlyArray<Contact> =>
+export const unnamedContacts = ({ contacts }: Poll, members: ReadonlyArray<EngineMember>): ReadonlyArray<Contact> =>
   contacts.filter(({ address, info }) => info === undefined && !members.some((member) => member.address === address))
 
-const listeningAddress = ({ system }: Look, name: string): string | undefined => {
+const listeningAddress = ({ system }: Poll, name: string): string | undefined => {
   const data = system?.servers.find(({ server }) => server.name === name)?.data
   return data && `${data.host}:${data.port}`
 }
 
-const listeningHost = ({ system }: Look, name: string): string | undefined => {
+const listeningHost = ({ system }: Poll, name: string): string | undefined => {
   const host = system?.servers.find(({ server }) => server.name === name)?.data.host
   return host === "0.0.0.0" || host === "::" ? undefined : host
 }
@@ -230,6 +230,6 @@ const listeningHost = ({ system }: Look, name: string): string | undefined => {
 const zoneOf = (tags: ReadonlyArray<string>): string | undefined =>
   tags.map((tag) => /^(?:az|zone):(.+)$/i.exec(tag)?.[1]).find((zone) => zone !== undefined)
 
-/** The servers that are silent, and whose address is not known. */
+/** The servers that are unreachable, and whose address is not known. */
 export const missingServers = (members: ReadonlyArray<EngineMember>): ReadonlyArray<string> =>
   members.flatMap(({ address, name, silence }) => (address === undefined && silence?.cause === "unknown" ? [name] : []))

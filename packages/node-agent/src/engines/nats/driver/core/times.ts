@@ -5,7 +5,7 @@ import type { Asset } from "./assets.ts"
 /** A state that passes by itself has passed within this time. */
 export const graceMillis = 60_000
 
-/** A copy has had time to store a message of this age. */
+/** A replica has had time to store a message of this age. */
 export const settledMillis = 10_000
 
 /** A time that a server wrote, in ms; NaN if it is none. */
@@ -17,8 +17,8 @@ export const millisOf = (time = ""): number =>
 export const isSettled = (time = "", now = ""): boolean => millisOf(now) - millisOf(time) > settledMillis
 
 /** When the stream's leader answered. */
-export const leadersTime = ({ copies = [], leader, stream }: Asset): string | undefined =>
-  copies.find(({ server }) => server.name === leader)?.server.time ?? stream?.ts
+export const leadersTime = ({ replicas = [], leader, stream }: Asset): string | undefined =>
+  replicas.find(({ server }) => server.name === leader)?.server.time ?? stream?.ts
 
 /**
  * Whether the stream has taken no message for a while. Only then can answers of different moments be compared. A mirror

@@ -38,7 +38,7 @@ const neverChecked: ReadonlyArray<Unchecked> = [
 
 type Judged = Pick<EngineReading, "findings" | "groups">
 
-/** What this look failed to read, and then what no look reads. */
+/** What this poll failed to read, and then what no poll reads. */
 export const uncheckedOf = (facts: NatsFacts, judged: Judged): ReadonlyArray<Unchecked> =>
   facts.entry === undefined
     ? []
@@ -96,8 +96,8 @@ const withoutReports = ({ account, denied, entry, hasSystemLogin, isCore, member
 }
 
 /**
- * A copy that looks current may be unable to serve, and only its server's health check shows that. So no other server
- * may stop.
+ * A replica that looks current may be unable to serve, and only its server's health check shows that. So no other
+ * server may stop.
  */
 const ofHealth = (facts: NatsFacts, { findings, groups }: Judged): Candidates => {
   const { isCore, later, members, meta, system } = facts

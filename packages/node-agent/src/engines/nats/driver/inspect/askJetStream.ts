@@ -4,7 +4,7 @@
  */
 import { Duration, Effect, Result } from "effect"
 
-import type { NatsSilence } from "../connections.ts"
+import type { RequestFailure } from "../connections.ts"
 import { hasUnreportedConsumers, isHeard } from "../core/assets.ts"
 import { isAssetName, type NatsGroup, type NatsRequest } from "../core/natsGroups.ts"
 import { isSameServer, ownReports } from "../core/ownReports.ts"
@@ -35,15 +35,15 @@ export interface Inquiry {
    * Gives undefined for a request that has no answer. One that was forbidden is not sent again for a while, since the
    * server logs each.
    */
-  readonly optional: <A>(kind: string, request: Effect.Effect<A, NatsSilence>) => Effect.Effect<A | undefined>
+  readonly optional: <A>(kind: string, request: Effect.Effect<A, RequestFailure>) => Effect.Effect<A | undefined>
 }
 
 /** JetStream's own page size. */
 const pageSize = 256
-/** A page with a silent stream takes 4 s, so several are asked for at once. */
+/** A page with an unresponsive stream takes 4 s, so several are asked for at once. */
 const pagesAtOnce = 4
 const concurrency = 64
-/** JetStream waits this long for silent leaders, and then lists the rest. */
+/** JetStream waits this long for unresponsive leaders, and then lists the rest. */
 const listTimeout = Duration.seconds(4)
 /** A server that runs answers a report sooner. */
 const reportTimeout = Duration.seconds(2)
@@ -95,10 +95,10 @@ const withUnreportedConsumers = (
   server: ServerInfo
 ): ReadonlyArray<Stream> => {
   if (haveAllAnswered(jetStream, server)) return []
-  const copies = jetStream
+  const replicas = jetStream
     .flatMap(({ data }) => data.account_details ?? [])
     .flatMap(({ id, stream_detail }) => (id === (account ?? id) ? (stream_detail ?? []) : []))
-  const byStream = Map.groupBy(copies, ({ config }) => config.name)
+  const byStream = Map.groupBy(replicas, ({ config }) => config.name)
   return streams.filter((stream) => hasUnreportedConsumers(stream, byStream.get(stream.config.name) ?? []))
 }
 
@@ -120,7 +120,7 @@ const readPages = Effect.fnUntraced(function* (
   return [...first, ...(yield* read(firstCount, Math.ceil((first[0]?.total ?? 0) / pageSize)))]
 })
 
-const silenceFailures: Readonly<Partial<Record<NatsSilence["_tag"], ListFailure["failure"]>>> = {
+const listFailures: Readonly<Partial<Record<RequestFailure["_tag"], ListFailure["failure"]>>> = {
   Unauthorized: "forbidden",
   NoResponders: "noJetStream"
 }
@@ -134,9 +134,9 @@ const errorFailures: Readonly<Record<number, ListFailure["failure"]>> = {
 
 const readPage = (inquiry: Inquiry, request: NatsRequest): Effect.Effect<ListPage, ListFailure> =>
   ask(inquiry, request).pipe(
-    Effect.mapError((silence): ListFailure => ({
-      failure: silenceFailures[silence._tag] ?? "noAnswer",
-      detail: silence._tag === "NoResponders" ? "no server answers its API" : silence.message
+    Effect.mapError((error): ListFailure => ({
+      failure: listFailures[error._tag] ?? "noAnswer",
+      detail: error._tag === "NoResponders" ? "no server answers its API" : error.message
     })),
     Effect.flatMap((text) => {
       const page = decodePage(text)
@@ -265,7 +265,7 @@ const haveAllAnswered = (
   return (meta.replicas ?? []).every(({ name }) => reports.some(({ server }) => server.name === name))
 }
 
-/** A server whose answer cannot be read counts as silent. */
+/** A server whose answer cannot be read counts as unreachable. */
 const survey = <A>(
   { address, driver, left, optional }: Inquiry,
   report: "HEALTHZ" | "JSZ" | "VARZ",

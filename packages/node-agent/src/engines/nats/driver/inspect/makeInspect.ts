@@ -4,19 +4,19 @@ import { during, readPeerChain, within } from "@coterie/election/driver"
 import { monotonicMillis } from "@coterie/membership"
 import { Clock, Duration, Effect, Schema } from "effect"
 
-import { searchMillis } from "../core/Look.ts"
 import { type Memory, remember } from "../core/memory.ts"
 import { needsSecondPoll, planSearch, refusalOf, type SearchPlan } from "../core/nextQuestions.ts"
+import { searchMillis } from "../core/Poll.ts"
 import { judge } from "../diagnosis.ts"
 import type { Driver } from "../driver.ts"
 import { greet } from "../greeting.ts"
-import { type Contact, type NatsLook, NatsSurvey, type PortSearch } from "../NatsSurvey.ts"
+import { type Contact, type NatsPoll, NatsSurvey, type PortSearch } from "../NatsSurvey.ts"
 import type { Inquiry } from "./askJetStream.ts"
-import { takeLook } from "./takeLook.ts"
+import { takePoll } from "./takePoll.ts"
 
 /** A forbidden request is tried again after this time. */
 const forbiddenMillis = 600_000
-/** A deletion, or a new stream, reaches every current copy within this time. */
+/** A deletion, or a new stream, reaches every current replica within this time. */
 const gapMillis = 1000
 
 export const makeInspect = (driver: Driver): NonNullable<ConsensusGroups["Service"]["inspect"]> => {
@@ -28,27 +28,27 @@ export const makeInspect = (driver: Driver): NonNullable<ConsensusGroups["Servic
       // The rest is for the rules, and for the caller.
       const endMillis = startMillis + 0.92 * Duration.toMillis(timeout)
       const left = Effect.map(monotonicMillis, (now) => Duration.millis(Math.max(1, endMillis - now)))
-      const looking = Effect.map(takeLook({ driver, left, optional }, memory), (look): NatsLook => ({
-        ...look,
+      const nextPoll = Effect.map(takePoll({ driver, left, optional }, memory), (poll): NatsPoll => ({
+        ...poll,
         denied: denied(),
         hasSystemLogin: driver.options.system !== undefined
       }))
-      const look = yield* looking
-      const refusal = refusalOf(look)
+      const poll = yield* nextPoll
+      const refusal = refusalOf(poll)
       if (refusal !== undefined)
         return yield* new (refusal.isOfLogin ? Unauthorized : Unavailable)({ detail: refusal.detail })
       const atMillis = yield* Clock.currentTimeMillis
-      const first = judge({ atMillis, look, isThorough: readsData })
-      const plan = planSearch(look, first, readsData)
+      const first = judge({ atMillis, look: poll, isThorough: readsData })
+      const plan = planSearch(poll, first, readsData)
       const search = plan && (yield* searchPorts(plan, yield* left))
       const later =
         needsSecondPoll(first) && Duration.toMillis(yield* left) > 2 * gapMillis
-          ? yield* Effect.delay(looking, gapMillis)
+          ? yield* Effect.delay(nextPoll, gapMillis)
           : undefined
-      const survey: NatsSurvey = { atMillis, look, isThorough: readsData, search, later }
+      const survey: NatsSurvey = { atMillis, look: poll, isThorough: readsData, search, later }
       onAnswers?.(Schema.encodeSync(Schema.toCodecJson(NatsSurvey))(survey))
       const reading = (search ?? later) === undefined ? first : judge(survey)
-      memory = remember(memory, look, reading, startMillis)
+      memory = remember(memory, poll, reading, startMillis)
       return reading
     },
     during("inspect", "*")

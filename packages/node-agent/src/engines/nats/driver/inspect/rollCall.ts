@@ -4,7 +4,7 @@
  */
 import { Duration, Effect, Fiber } from "effect"
 
-import type { Contact, NatsLook } from "../NatsSurvey.ts"
+import type { Contact, NatsPoll } from "../NatsSurvey.ts"
 import { decoderOf, RollCallReply } from "../reports.ts"
 import type { Inquiry } from "./askJetStream.ts"
 
@@ -22,7 +22,7 @@ const decodeReply = decoderOf(RollCallReply)
 export const rollCall = Effect.fnUntraced(function* (
   { driver, left, optional, server }: Omit<Inquiry, "address" | "routed">,
   attempts: ReadonlyArray<Fiber.Fiber<Contact>>
-): Effect.fn.Return<NatsLook["heardBy"]> {
+): Effect.fn.Return<NatsPoll["heardBy"]> {
   const contacts = yield* Fiber.joinAll(attempts)
   const addresses = new Map(
     contacts.flatMap(({ address, info, silence }) =>

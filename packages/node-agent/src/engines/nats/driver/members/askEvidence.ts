@@ -10,7 +10,7 @@ import { errorsIn, isAboutMeta } from "../core/healthErrors.ts"
 import type { JetStreamReport } from "../reports.ts"
 import { listStreams, NoJetStream } from "./accountLists.ts"
 import type { Evidence, Unanswered } from "./core/unloaded.ts"
-import { servedIn } from "./streamCopies.ts"
+import { servedIn } from "./streamReplicas.ts"
 import { type Link, surveyHealth, surveyStreams } from "./surveyServers.ts"
 
 /** For further streams we don't ask who holds them, so they count against every server. */

@@ -1,6 +1,6 @@
 /**
- * The streams and consumers that depend on a silent server. Only an account's own users can list those of which no
- * running server has a copy.
+ * The streams and consumers that depend on an unreachable server. Only an account's own users can list those of which
+ * no running server has a replica.
  */
 import type { MembersReading } from "@coterie/election"
 import { Effect } from "effect"

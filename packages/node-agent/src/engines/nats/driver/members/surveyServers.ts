@@ -90,7 +90,7 @@ interface Survey<A> {
   readonly isComplete: (reports: ReadonlyArray<A>) => boolean
 }
 
-/** A server whose answer cannot be read counts as silent. */
+/** A server whose answer cannot be read counts as unreachable. */
 const survey = <A>(
   { connections, options }: Link,
   { isComplete, keep, payload, reply, subject }: Survey<A>

@@ -34,7 +34,7 @@ export interface Group extends Shard<WatchedServer> {
   readonly name: string
   /** The newest first; empty if no Sentinel that answers watches it. */
   readonly views: ReadonlyArray<View>
-  /** All that count in a vote, silent ones included. */
+  /** All that count in a vote, unreachable ones included. */
   readonly sentinels: ReadonlyArray<Sentinel>
 }
 
@@ -153,7 +153,7 @@ const watchedGroups = (
     })
 }
 
-/** A silent server that nobody follows is taken for a replica of the first primary. */
+/** An unreachable server that nobody follows is taken for a replica of the first primary. */
 const unwatchedGroups = (
   servers: ReadonlyArray<WatchedServer>,
   sentinels: ReadonlyArray<Sentinel>
@@ -179,7 +179,7 @@ const isOutOfReach = (
   sentinels: ReadonlyArray<Sentinel>,
   groups: ReadonlyArray<Group>
 ): boolean => {
-  const silent = [...servers, ...sentinels].filter(({ answer }) => answer === undefined)
+  const unreachable = [...servers, ...sentinels].filter(({ answer }) => answer === undefined)
   const server = servers.find(answers)
   const isReported = (member: Addressed) =>
     server === undefined
@@ -188,10 +188,10 @@ const isOutOfReach = (
         (server.primaryId === member.address && server.answer.summary.isReplicating === true) ||
         server.answer.links.some(({ address, lagSeconds }) => isAt(member, address) && lagSeconds <= 1)
   return (
-    silent.length === servers.length + sentinels.length - 1 &&
+    unreachable.length === servers.length + sentinels.length - 1 &&
     // A lone server whose Sentinels have died reports nothing about them.
-    silent.some((member) => servers.some(({ address }) => address === member.address)) &&
-    silent.every(
+    unreachable.some((member) => servers.some(({ address }) => address === member.address)) &&
+    unreachable.every(
       (member) => ["nameNotFound", "refused", "timedOut"].includes(member.failure?.cause ?? "") && isReported(member)
     )
   )

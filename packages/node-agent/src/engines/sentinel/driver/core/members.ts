@@ -43,7 +43,7 @@ export const claimIn = (hello: string, server: string): Claim | undefined => {
  */
 export const withUnlistedListeners = ({ sentinels, servers }: Survey): ReadonlyArray<string> => {
   const runIds = new Map(servers.map(({ address, answer }) => [address, answer?.fields["run_id"]]))
-  // A server may be listed under another address, and a Sentinel that is silent may watch any.
+  // A server may be listed under another address, and a Sentinel that is unreachable may watch any.
   const watchersOf = (address: string) =>
     sentinels.filter(
       ({ answer }) => answer === undefined || serversOf(answer).some((one) => runIds.get(one) === runIds.get(address))
@@ -54,8 +54,8 @@ export const withUnlistedListeners = ({ sentinels, servers }: Survey): ReadonlyA
 }
 
 /**
- * One entry for each process, under the address by which the others know it. The Sentinels' lists say which silent ones
- * are members. While no Sentinel answers, the servers' lists do, and the `expected` addresses.
+ * One entry for each process, under the address by which the others know it. The Sentinels' lists say which unreachable
+ * ones are members. While no Sentinel answers, the servers' lists do, and the `expected` addresses.
  */
 export const membersIn = (asked: Survey, expected: ReadonlyArray<string>): Survey => {
   const reports = asked.sentinels.flatMap(({ answer }) => answer ?? [])

@@ -15,7 +15,7 @@ import {
   type View,
   type WatchedServer
 } from "./facts.ts"
-import { copyState, sentinelReading } from "./reading.ts"
+import { serverState, sentinelReading } from "./reading.ts"
 import { hasQuorum, voterState, votesNeeded } from "./vote.ts"
 
 /** A replica that the Sentinel could choose. */
@@ -87,7 +87,7 @@ export const planHandOver = (
   if (view === undefined || !hasQuorum(group))
     return notNow(`fewer than ${votesNeeded(group)} Sentinels of ${name} are ready; coterie check says why`)
   const candidates = replicas.filter((replica) => mayBeChosen(group, view, replica))
-  const lagging = candidates.filter((replica) => copyState(facts, group, replica) !== "current")
+  const lagging = candidates.filter((replica) => serverState(facts, group, replica) !== "current")
   if (lagging.length > 0)
     return notNow(`the Sentinels might promote ${fewOf(lagging.map((one) => one.name))}, which is not in sync`)
   if (!candidates.some((replica) => isEligible(instanceIn(view, replica)))) return noCandidate(group)

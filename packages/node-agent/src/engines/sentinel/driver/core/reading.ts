@@ -80,7 +80,7 @@ const serverMember = (facts: SentinelFacts, server: WatchedServer): EngineMember
       ...settingsOf(answer),
       storage: { usedBytes: answer.summary.usedBytes, limitBytes: answer.summary.maxBytes }
     }),
-    ...(silence && { silence, ...aboutSilent(facts, server) }),
+    ...(silence && { silence, ...aboutUnreachable(facts, server) }),
     ...(silence?.cause === "login" &&
       hasOnlySentinelsLogin(facts) && {
         remedy:
@@ -115,7 +115,7 @@ const sentinelMember = (facts: SentinelFacts, sentinel: Sentinel): EngineMember 
     aliases,
     role: "Sentinel",
     ...(answer && { version: answer.version, runId: answer.runId, zone: answer.zone }),
-    ...(failure && { silence: failure, ...aboutSilent(facts, sentinel) }),
+    ...(failure && { silence: failure, ...aboutUnreachable(facts, sentinel) }),
     ...(failure?.cause === "login" && {
       remedy:
         "it is a Sentinel: give its credentials with --system-username and --system-password-file, or backend.system"
@@ -130,7 +130,7 @@ const isReached = ({ shards }: SentinelFacts, member: Sentinel | WatchedServer):
 }
 
 /** Sentinels never forget a member by themselves, and `decommission` does not make them. */
-const aboutSilent = (facts: SentinelFacts, member: Sentinel | WatchedServer): Partial<EngineMember> => {
+const aboutUnreachable = (facts: SentinelFacts, member: Sentinel | WatchedServer): Partial<EngineMember> => {
   if (facts.isOutOfReach) return { isOutOfReach: true, isReachedByPeers: true }
   const isReachedByPeers = isReached(facts, member)
   const { cause = "loading" } = member.failure ?? {}
@@ -153,7 +153,7 @@ const aboutSilent = (facts: SentinelFacts, member: Sentinel | WatchedServer): Pa
 }
 
 /** The state of a server's copy. */
-export const copyState = (facts: SentinelFacts, group: Group, server: WatchedServer): ReplicaCopy["state"] => {
+export const serverState = (facts: SentinelFacts, group: Group, server: WatchedServer): ReplicaCopy["state"] => {
   const { cause } = silenceOf(server) ?? {}
   if (cause === "loading") return "down"
   if (!answers(server)) {
@@ -161,7 +161,7 @@ export const copyState = (facts: SentinelFacts, group: Group, server: WatchedSer
     return mayRun || facts.isOutOfReach || refusalOf(server) !== undefined ? "unknown" : "down"
   }
   if (server === group.primary) return server.primaryId === undefined ? "current" : "cutOff"
-  // No replica can follow a silent primary, and the Sentinels promote none that they cannot reach.
+  // No replica can follow an unreachable primary, and the Sentinels promote none that they cannot reach.
   if (!answers(group.primary)) return "unknown"
   const state = replicaState(group, server)
   return state === "current" && isUnreached(group, server) ? "unknown" : state
@@ -179,7 +179,7 @@ const replicaGroup = (facts: SentinelFacts, group: Group): ReplicaGroup => {
     return {
       member: server.name,
       canLead: server === primary || (canFailOver && isCandidate && !(answers(server) && cannotWrite(server.answer))),
-      state: copyState(facts, group, server),
+      state: serverState(facts, group, server),
       ...(isCandidate && { rank }),
       ...memoryUnfitness(group, server),
       ...volatilityOf(server.answer),

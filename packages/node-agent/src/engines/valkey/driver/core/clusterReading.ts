@@ -16,14 +16,14 @@ import { readFacts } from "./facts/readFacts.ts"
 import { linkOf, replicaState } from "./facts/replication.ts"
 import { answers, fieldOf, moment, namesOf, refusalOf, silenceOf } from "./facts/serverFacts.ts"
 import { saysClusterDown } from "./facts/slotOwners.ts"
+import { adviceFor } from "./lostServerAdvice.ts"
 import { clusterRules } from "./rules/allRules.ts"
 import { hasCountedFailures } from "./rules/peerFailures.ts"
-import { adviceFor } from "./silentAdvice.ts"
 import { uncheckedIn } from "./unchecked.ts"
 
 /**
- * Time between two looks, in ms. A replica tries to reach its primary once a second, so the second look sees the errors
- * of at least one try.
+ * Time between two surveys, in ms. A replica tries to reach its primary once a second, so the second survey sees the
+ * errors of at least one try.
  */
 export const gapMillis = 1200
 
@@ -91,7 +91,7 @@ const memberOf = (facts: ClusterFacts, server: ClusterServer): EngineMember => {
 }
 
 /** The state of a server that gives no usable answer; undefined if it gives one. */
-const silentState = (facts: ClusterFacts, server: ClusterServer): "down" | "unknown" | undefined => {
+const unreachableState = (facts: ClusterFacts, server: ClusterServer): "down" | "unknown" | undefined => {
   if (refusalOf(server) !== undefined) return "unknown"
   const { cause } = silenceOf(server) ?? {}
   if (cause === undefined) return undefined
@@ -113,7 +113,7 @@ const primaryCopy = (facts: ClusterFacts, primary: ClusterServer): ReplicaCopy =
   return {
     member: primary.name,
     canLead: true,
-    state: isReported ? "current" : (silentState(facts, primary) ?? own)
+    state: isReported ? "current" : (unreachableState(facts, primary) ?? own)
   }
 }
 
@@ -131,10 +131,10 @@ const replicaCopyState = (
 ): ReplicaCopy["state"] => {
   const link = replica.isOutOfReach ? linkOf(shard, replica) : undefined
   if (link !== undefined) return link.isOnline && link.lagSeconds <= 1 ? "current" : "behind"
-  const silent = silentState(facts, replica)
-  if (silent !== undefined || !answers(replica)) return silent ?? "unknown"
+  const unreachable = unreachableState(facts, replica)
+  if (unreachable !== undefined || !answers(replica)) return unreachable ?? "unknown"
   if (!isAstray(shard, replica)) return replicaState(shard, replica)
-  // Replicas reconnect after every failover, and none can follow a silent primary.
+  // Replicas reconnect after every failover, and none can follow an unreachable primary.
   return answers(shard.primary) && earlier !== undefined && wasAstray(earlier, replica) ? "cutOff" : "unknown"
 }
 

@@ -29,18 +29,18 @@ export interface ClusterView {
   /** Those that answered. */
   readonly primaries: ReadonlyArray<PrimaryView>
   /** A clause for each shard whose primary did not answer: its address and the reason. */
-  readonly silent: ReadonlyArray<string>
+  readonly unreachable: ReadonlyArray<string>
   /** The shard that owns each slot in the eyes of most primaries. */
   readonly owners: ReadonlyArray<string | undefined>
 }
 
-export const viewOf = (primaries: ReadonlyArray<PrimaryView>, silent: ReadonlyArray<string>): ClusterView => ({
+export const viewOf = (primaries: ReadonlyArray<PrimaryView>, unreachable: ReadonlyArray<string>): ClusterView => ({
   primaries,
   // Sorted, so that the same server is named each time.
-  silent: silent.toSorted(),
+  unreachable: unreachable.toSorted(),
   owners: majorityOwners(
     primaries.map(({ shards }) => shards),
-    primaries.length + silent.length
+    primaries.length + unreachable.length
   )
 })
 
@@ -49,8 +49,8 @@ export const viewOf = (primaries: ReadonlyArray<PrimaryView>, silent: ReadonlyAr
  * somebody is at work.
  */
 export const findObstacle = (view: ClusterView): string | undefined => {
-  const { owners, primaries, silent } = view
-  const blocked = silent[0] ?? findOpenSlots(view)
+  const { owners, primaries, unreachable } = view
+  const blocked = unreachable[0] ?? findOpenSlots(view)
   if (blocked !== undefined) return blocked
   for (const primary of primaries) {
     const own = primary.isOk ? runningMigration(primary) : `${primary.address} says that the cluster is not ok`
@@ -72,8 +72,8 @@ export const findMovingSlots = (view: ClusterView): string | undefined =>
   findOpenSlots(view) ?? view.primaries.map(runningMigration).find((sentence) => sentence !== undefined)
 
 /** Why two readings gave no load for these slots; `view` belongs to the second reading. */
-export const explainUnknownLoads = ({ owners, silent }: ClusterView, slots: ReadonlyArray<number>): string => {
-  if (silent[0] !== undefined) return silent[0]
+export const explainUnknownLoads = ({ owners, unreachable }: ClusterView, slots: ReadonlyArray<number>): string => {
+  if (unreachable[0] !== undefined) return unreachable[0]
   const unowned = slots.filter((slot) => owners[slot] === undefined)
   return unowned.length > 0
     ? `the primaries name no owner for ${briefSlots(unowned)}`
@@ -85,7 +85,7 @@ export const explainUnknownLoads = ({ owners, silent }: ClusterView, slots: Read
  * Redis a shard's id can change when a server joins it, as a source does that has given its last slot away.
  */
 export const areInShardOf = (
-  { primaries, silent }: ClusterView,
+  { primaries, unreachable }: ClusterView,
   slots: ReadonlyArray<number>,
   server: string
 ): boolean => {
@@ -93,7 +93,7 @@ export const areInShardOf = (
     const owned = shards.find(({ nodes }) => nodes.some(({ id }) => id === server))?.slots ?? []
     return slots.every((slot) => owned.some(({ first, last }) => first <= slot && slot <= last))
   })
-  return 2 * agreeing.length > primaries.length + silent.length
+  return 2 * agreeing.length > primaries.length + unreachable.length
 }
 
 /**

@@ -8,7 +8,7 @@ export interface Equipment {
   readonly functions: number
   /** Versions by name. */
   readonly modules: ReadonlyMap<string, number>
-  /** Replicas that have their copy and follow it. */
+  /** Replicas that have finished their full sync and follow this primary. */
   readonly replicas: number
 }
 

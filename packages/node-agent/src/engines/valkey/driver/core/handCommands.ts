@@ -89,12 +89,11 @@ const batchSlots = 50
 const requireLogin = `: "\${MIGRATE_AUTH?the source logs in to the target: set it to AUTH PASSWORD, or to AUTH2 USER PASSWORD}"\n`
 
 /**
- * Defines the shell function `move_slots`, which moves given slots between servers without atomic migration.
- * `--cluster reshard` cannot: it chooses the slots itself.
+ * Defines the shell function `move_slots`, which moves given slots between servers without atomic migration. `--cluster
+ * reshard` cannot: it chooses the slots itself.
  *
- * With `--csv` the client quotes keys as it reads them, so any bytes survive the shell. The
- * client's exit code says little, so replies are counted. A source that has lost its last slot is a replica, and
- * refuses the last `SETSLOT`.
+ * With `--csv` the client quotes keys as it reads them, so any bytes survive the shell. The client's exit code says
+ * little, so replies are counted. A source that has lost its last slot is a replica, and refuses the last `SETSLOT`.
  */
 const moveKeyByKey = (client: string, needsLogin: boolean): string =>
   (needsLogin ? requireLogin : "") +

@@ -26,7 +26,7 @@ export interface ClusterServer {
    * diagnosis.
    */
   readonly unfit?: { readonly reason: string; readonly isTemporary: boolean } | undefined
-  /** Ids of the other servers that it lists; none when it is silent or was reset. */
+  /** Ids of the other servers that it lists; none when it is unreachable or was reset. */
   readonly knows: ReadonlyArray<string>
   /** Its `min-replicas-to-write`, if it demands any; `unread` if it does not tell how many. */
   readonly replicasMin?: number | "unread" | undefined
@@ -38,7 +38,7 @@ export interface ServerRemoval {
   readonly servers: ReadonlyArray<string>
   /** They are a whole shard, whose slots a drain moves away. Otherwise the shard stays, and fails over if it must. */
   readonly isWholeShard: boolean
-  /** The operator says that silent ones among them are gone for good. */
+  /** The operator says that unreachable ones among them are gone for good. */
   readonly isDead?: boolean | undefined
   /** Fewer than three primaries may be left. */
   readonly allowsFewer?: boolean | undefined

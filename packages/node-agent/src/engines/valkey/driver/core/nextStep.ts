@@ -79,8 +79,8 @@ const worthWaiting: ReadonlyArray<Hold["kind"]> = ["unsettled", "busy", "backoff
 const freeingMillis = 2000
 
 /** For how many ms moves wait for an obstacle of this kind while nothing moves. */
-export const giveUpAfter = (kind: Hold["kind"], patienceMillis: number): number =>
-  kind === "givenUp" ? 0 : kind === "unfit" ? Math.min(freeingMillis, patienceMillis) : patienceMillis
+export const giveUpAfter = (kind: Hold["kind"], retryTimeoutMillis: number): number =>
+  kind === "givenUp" ? 0 : kind === "unfit" ? Math.min(freeingMillis, retryTimeoutMillis) : retryTimeoutMillis
 
 /** Leaves out the moves that are done, and splits the rest. */
 const sortOut = (

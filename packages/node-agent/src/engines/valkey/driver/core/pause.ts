@@ -15,7 +15,7 @@ export interface PauseSample {
 }
 
 /**
- * The longest time in which a write had to wait: between two answers without a pause, less the time that a look takes
+ * The longest time in which a write had to wait: between two answers without a pause, less the time that a probe takes
  * anyway. `samples` are in the order of time.
  */
 export const longestPause = (samples: ReadonlyArray<PauseSample>): number => {

@@ -24,7 +24,7 @@ export interface VoteFacts {
   readonly steady: ReadonlyArray<string>
   readonly candidates: ReadonlyArray<Candidate>
   /** Living members that have not responded. */
-  readonly silent: ReadonlyArray<string>
+  readonly unreachable: ReadonlyArray<string>
   /** Nodes that a restart, a decommission or a replacement is working on. */
   readonly busy: ReadonlyArray<string>
   readonly isPaused: boolean
@@ -45,15 +45,15 @@ type VoteStep =
   | ({ readonly _tag: "Blocked" } & VoteObstacle)
 
 export const nextVoteStep = (facts: VoteFacts): VoteStep | undefined => {
-  const { busy, failing, isPaused, leader, list, overdue, silent } = facts
+  const { busy, failing, isPaused, leader, list, overdue, unreachable } = facts
   if (hasSurplus(list)) return { _tag: "Move", voter: surplusVoter(facts), spare: undefined }
   const voter = hasVacancy(list) ? undefined : overdue.find((id) => !busy.includes(id))
   if (voter === undefined && !hasVacancy(list)) return stepForZones(facts)
   const blocked = (problem: string, remedy: string) => ({ _tag: "Blocked" as const, voter, problem, remedy })
   if (isPaused && voter !== undefined) return blocked("automatic moves are paused", "run coterie resume")
-  if (silent.length > 0)
+  if (unreachable.length > 0)
     return blocked(
-      `${listed(silent)} did not respond`,
+      `${listed(unreachable)} did not respond`,
       "check that every agent can be reached, and has the feature decommission"
     )
   if (list.voters.length - failing.length < quorumSize(list.voters.length))
@@ -78,9 +78,10 @@ const sparesOf = (facts: VoteFacts): ReadonlyArray<Candidate> =>
 
 /** Only a vote that the agents have put into a crowded zone moves on, and only while all is well. */
 const stepForZones = (facts: VoteFacts): VoteStep | undefined => {
-  const { busy, candidates, isPaused, list, silent, steady } = facts
+  const { busy, candidates, isPaused, list, unreachable, steady } = facts
   const voters = workingVoters(facts).filter(({ id }) => !busy.includes(id))
-  if (list.moved === undefined || isPaused || silent.length > 0 || voters.length < list.voters.length) return undefined
+  if (list.moved === undefined || isPaused || unreachable.length > 0 || voters.length < list.voters.length)
+    return undefined
   const crowded = crowdedZone(
     voters.map(({ zone }) => zone),
     candidates.map(({ zone }) => zone)

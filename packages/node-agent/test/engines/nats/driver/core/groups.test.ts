@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 
 import { remember } from "../../../../../src/engines/nats/driver/core/memory.ts"
 import { planSearch } from "../../../../../src/engines/nats/driver/core/nextQuestions.ts"
-import { copyOn, everyCopy, n2, readingOf, surveyOf } from "../natsSurvey.ts"
+import { replicaOn, everyReplica, n2, readingOf, surveyOf } from "../natsSurvey.ts"
 
 const healthy = surveyOf(() => undefined)
 
@@ -15,10 +15,10 @@ it.for([
   for (const isLed of [true, false]) {
     const { groups } = readingOf(
       surveyOf(
-        everyCopy((copy) => {
-          copy.config.storage = storage
-          if (!isLed) delete copy.cluster.leader
-          copy.consumer_detail = [{ name: "C", cluster: copy.cluster, config }]
+        everyReplica((replica) => {
+          replica.config.storage = storage
+          if (!isLed) delete replica.cluster.leader
+          replica.consumer_detail = [{ name: "C", cluster: replica.cluster, config }]
         })
       )
     )
@@ -38,7 +38,7 @@ it.for([
     surveyOf((answers) => {
       answers.JSZ = answers.JSZ.slice(0, 3 - gone)
       answers.infos = answers.infos.slice(0, 3 - gone)
-      for (const report of answers.JSZ) delete copyOn(report).cluster.leader
+      for (const report of answers.JSZ) delete replicaOn(report).cluster.leader
     })
   )
   assert.strictEqual(groups.find(({ name }) => name === "S").isFailingOver, expected)
@@ -54,8 +54,8 @@ it("shows the storage that is nearer to its limit", () => {
 
 it("does not take a proxy for a server's host", () => {
   const proxy = { ...healthy.contacts[0], address: "192.0.2.1:4222" }
-  for (const look of [{ contacts: [proxy] }, { contacts: [proxy, ...healthy.contacts], system: undefined }])
-    assert.strictEqual(readingOf({ ...healthy, ...look }).members[0].host, "127.0.37.1")
+  for (const poll of [{ contacts: [proxy] }, { contacts: [proxy, ...healthy.contacts], system: undefined }])
+    assert.strictEqual(readingOf({ ...healthy, ...poll }).members[0].host, "127.0.37.1")
 })
 
 it.for([true, false])(
@@ -100,16 +100,16 @@ it("tries no further port of a healthy cluster, but for the routes' certificates
       [healthy, true],
       [secure, false],
       [secure, true]
-    ].map(([look, readsData]) => planSearch(look, readingOf(look), readsData)?.routes.length),
+    ].map(([poll, readsData]) => planSearch(poll, readingOf(poll), readsData)?.routes.length),
     [undefined, undefined, 3]
   )
 })
 
 it("a stream has no position while only its followers have reported", () => {
-  const look = surveyOf((answers) => {
-    answers.JSZ = answers.JSZ.filter((report) => copyOn(report).cluster?.leader !== report.server.name)
+  const poll = surveyOf((answers) => {
+    answers.JSZ = answers.JSZ.filter((report) => replicaOn(report).cluster?.leader !== report.server.name)
   })
-  const { leader, position } = readingOf(look).groups.find(({ name }) => name === "S") ?? {}
+  const { leader, position } = readingOf(poll).groups.find(({ name }) => name === "S") ?? {}
   assert.isDefined(leader)
   assert.deepInclude(position, { value: undefined })
 })

@@ -25,8 +25,8 @@ it("calls it an outage when the only server of a stream cannot load it", () => {
 })
 
 it.each([
-  ["counts on a copy that it still has", "S", undefined],
-  ["does not count on a copy that it lacks", "AUDIT", "copy"]
+  ["counts on a replica that it still has", "S", undefined],
+  ["does not count on a replica that it lacks", "AUDIT", "copy"]
 ])("of a server with less room than a stream reserves, %s", (_, stream, impairs) => {
   const error = `JetStream stream 'APP > ${stream}' is not current: stream assignment error: insufficient storage resources available (10047)`
   const survey = surveyOf(({ HEALTHZ }) => (n2(HEALTHZ).data.errors = [{ error }]))
@@ -36,8 +36,8 @@ it.each([
 })
 
 it.each([
-  ["an outage without other copies", true, "outage"],
-  ["a problem beside other copies", false, "problem"]
+  ["an outage without other replicas", true, "outage"],
+  ["a problem beside other replicas", false, "problem"]
 ])("calls a stream that a server cannot write %s", (_, isAlone, level) => {
   const survey = surveyOf(({ HEALTHZ, JSZ }) => {
     const error = "JetStream stream 'APP > S' is not current: stream write error: read-only file system"

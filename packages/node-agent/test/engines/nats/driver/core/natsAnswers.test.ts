@@ -9,7 +9,7 @@ import {
   unfitToLead
 } from "../../../../../src/engines/nats/driver/core/natsAnswers.ts"
 
-const well = { isCurrent: true, isOffline: false, silentMillis: 20 }
+const well = { isCurrent: true, isOffline: false, sinceContactMillis: 20 }
 
 it("a target is obeyed from 2.11 on, and an unreadable version counts as new", () => {
   for (const version of ["2.11.0", "2.15.1", "v2.12.0-RC.1", "3.0.0", "nightly"]) {
@@ -20,9 +20,9 @@ it("a target is obeyed from 2.11 on, and an unreadable version counts as new", (
 
 it("a replica may lead when it is current, online and was heard from within 3 s", () => {
   assert.isUndefined(unfitToLead(well))
-  assert.isUndefined(unfitToLead({ ...well, silentMillis: 3000 }))
-  assert.isUndefined(unfitToLead({ ...well, silentMillis: undefined }))
-  assert.include(unfitToLead({ ...well, silentMillis: 3001 }), "3001 ms")
+  assert.isUndefined(unfitToLead({ ...well, sinceContactMillis: 3000 }))
+  assert.isUndefined(unfitToLead({ ...well, sinceContactMillis: undefined }))
+  assert.include(unfitToLead({ ...well, sinceContactMillis: 3001 }), "3001 ms")
   assert.include(unfitToLead({ ...well, isOffline: true }), "offline")
   assert.include(unfitToLead({ ...well, isCurrent: false }), "behind")
 })

@@ -4,7 +4,7 @@ import { assert, it } from "@effect/vitest"
 import { present } from "../../../../../../election/test/support/present.ts"
 import { nameOfPeer } from "../../../../../src/engines/nats/driver/peerNames.ts"
 import type { JetStreamReport } from "../../../../../src/engines/nats/driver/reports.ts"
-import { type Answers, copyOn, everyCopy, idle, levelsOf, n2, old, readingOf, surveyOf } from "../natsSurvey.ts"
+import { type Answers, replicaOn, everyReplica, idle, levelsOf, n2, old, readingOf, surveyOf } from "../natsSurvey.ts"
 
 const storage =
   (share: number) =>
@@ -12,14 +12,16 @@ const storage =
     (n2(JSZ).data.storage = share * present(n2(JSZ).data.config?.max_storage))
 
 const withConsumer = (fields: object) =>
-  everyCopy((copy) => (idle(copy).consumer_detail = [{ name: "C", cluster: present(copy.cluster), ...fields }]))
+  everyReplica(
+    (replica) => (idle(replica).consumer_detail = [{ name: "C", cluster: present(replica.cluster), ...fields }])
+  )
 const unhealthy =
   (error: string) =>
   ({ HEALTHZ }: Answers) =>
     (n2(HEALTHZ).data.errors = [{ error: `JetStream stream 'APP > S' is not current: ${error}` }])
 const neverFed = (leader_since: string) =>
-  everyCopy((copy) =>
-    Object.assign(copy, { mirror: { name: "O", active: -1 }, cluster: { ...copy.cluster, leader_since } })
+  everyReplica((replica) =>
+    Object.assign(replica, { mirror: { name: "O", active: -1 }, cluster: { ...replica.cluster, leader_since } })
   )
 const cut = (...ends: Answers["infos"]) => {
   for (const end of ends)
@@ -31,9 +33,9 @@ const cut = (...ends: Answers["infos"]) => {
 /** Leaves `S` on one server, whose clock says that it started so long ago, and out of the cluster's list. */
 const unlisted = (uptimeMillis: number) => (answers: Answers) => {
   answers.list.streams = []
-  const copy = copyOn(n2(answers.JSZ))
-  Object.assign(copy, { cluster: { leader: "n2" }, config: { ...copy.config, num_replicas: 1 } })
-  copy.state.messages = 1
+  const replica = replicaOn(n2(answers.JSZ))
+  Object.assign(replica, { cluster: { leader: "n2" }, config: { ...replica.config, num_replicas: 1 } })
+  replica.state.messages = 1
   for (const { data, server } of answers.JSZ) if (server.name !== "n2") delete data.account_details[0].stream_detail
   n2(answers.VARZ).data.start = "2026-01-01T00:00:00Z"
   n2(answers.VARZ).server.time = new Date(Date.UTC(2026, 0) + uptimeMillis).toISOString()
@@ -62,7 +64,7 @@ const faults: ReadonlyArray<readonly [string, (answers: Answers) => unknown]> = 
   ["note nats.consumerPaused", withConsumer({ paused: true })],
   ["note nats.consumerBlocked", withConsumer({ config: { max_ack_pending: 3 }, num_ack_pending: 3, num_pending: 1 })],
   ["problem nats.consumerAhead", withConsumer({ ack_floor: { stream_seq: 20 } })],
-  ["problem nats.sourceBroken", everyCopy((copy) => (idle(copy).sources = [{ name: "S", seq: 20 }]))],
+  ["problem nats.sourceBroken", everyReplica((replica) => (idle(replica).sources = [{ name: "S", seq: 20 }]))],
   [
     "problem nats.storageReserved",
     ({ JSZ }) => (n2(JSZ).data.reserved_storage = present(n2(JSZ).data.config?.max_storage))
@@ -75,7 +77,10 @@ const faults: ReadonlyArray<readonly [string, (answers: Answers) => unknown]> = 
   ["note nats.unhealthy", unhealthy("group node missing")],
   ["", unhealthy("stream catching up")],
   ["problem nats.otherDomain", ({ infos }) => (n2(infos).domain = "x")],
-  ["problem nats.consumerLimit", everyCopy(({ config, state }) => (config.max_consumers = state.consumer_count = 2))],
+  [
+    "problem nats.consumerLimit",
+    everyReplica(({ config, state }) => (config.max_consumers = state.consumer_count = 2))
+  ],
   [
     "problem nats.consumerBlocked",
     withConsumer({
@@ -88,13 +93,13 @@ const faults: ReadonlyArray<readonly [string, (answers: Answers) => unknown]> = 
   ],
   [
     "problem nats.consumerAhead",
-    everyCopy(
-      (copy) =>
-        (copy.consumer_detail = [
+    everyReplica(
+      (replica) =>
+        (replica.consumer_detail = [
           {
             ...old,
             name: "C",
-            cluster: present(copy.cluster),
+            cluster: present(replica.cluster),
             delivered: { consumer_seq: 20, stream_seq: 20 }
           }
         ])
@@ -119,16 +124,16 @@ const faults: ReadonlyArray<readonly [string, (answers: Answers) => unknown]> = 
   // Such a stream was created or deleted between the two answers.
   ["", unlisted(600_000)],
   ["problem nats.streamLimit", ({ account }) => (account.limits = { max_streams: 1 })],
-  ["note nats.streamSealed", everyCopy(({ config }) => (config.sealed = true))],
-  ["problem nats.tooFewReplicas", everyCopy(({ config }) => (config.num_replicas = 5))],
-  ["problem nats.lostMessages", ({ JSZ }) => (copyOn(n2(JSZ)).state.lost = { msgs: [1] })],
-  ["problem nats.sourceBroken", everyCopy((copy) => (copy.mirror = { name: "ORIGIN", active: 12e9 }))],
+  ["note nats.streamSealed", everyReplica(({ config }) => (config.sealed = true))],
+  ["problem nats.tooFewReplicas", everyReplica(({ config }) => (config.num_replicas = 5))],
+  ["problem nats.lostMessages", ({ JSZ }) => (replicaOn(n2(JSZ)).state.lost = { msgs: [1] })],
+  ["problem nats.sourceBroken", everyReplica((replica) => (replica.mirror = { name: "ORIGIN", active: 12e9 }))],
   [
     "problem nats.copiesDiffer",
     (answers) => {
-      everyCopy(idle)(answers)
-      copyOn(
-        present(answers.JSZ.find((report) => copyOn(report).cluster?.leader !== report.server.name))
+      everyReplica(idle)(answers)
+      replicaOn(
+        present(answers.JSZ.find((report) => replicaOn(report).cluster?.leader !== report.server.name))
       ).state.last_seq = 0
     }
   ]
@@ -153,7 +158,7 @@ it("does not believe a server that started cut off, and calls itself the only ho
       const alone = n2(answers.JSZ)
       answers.JSZ = [alone]
       alone.data.meta_cluster = { cluster_size: 3 }
-      copyOn(alone).cluster = { leader: "n2" }
+      replicaOn(alone).cluster = { leader: "n2" }
     }),
     streams: { failure: "noAnswer", detail: "no answer" }
   })
@@ -191,7 +196,7 @@ it("takes a server for down as soon as it is no longer advertised, though a lead
   )
 })
 
-it("offers to remove servers only for a group whose copies are all down", () => {
+it("offers to remove servers only for a group whose replicas are all down", () => {
   const cluster = { replicas: [{ name: "gone", offline: true }] }
   const lost = { name: "", config: { durable_name: "C" }, cluster }
   const { groups } = readingOf({
@@ -253,7 +258,7 @@ it("takes a server whose routes hang for cut off, and not the majority that it c
       const alone = n2(answers.JSZ)
       answers.JSZ = [alone]
       alone.data.meta_cluster = { cluster_size: 3 }
-      copyOn(alone).cluster = {
+      replicaOn(alone).cluster = {
         replicas: [
           { name: "n1", offline: true },
           { name: "n3", offline: true }
@@ -266,10 +271,10 @@ it("takes a server whose routes hang for cut off, and not the majority that it c
 
 const timedOut = { failure: "noAnswer", detail: "no answer" } as const
 
-it("reports an outage when the streams are not listed while a server is down, since that server may hold an only copy", () => {
+it("reports an outage when the streams are not listed while a server is down, since that server may hold an only replica", () => {
   const { findings, groups } = readingOf({
     ...surveyOf((answers) => {
-      const holder = copyOn(n2(answers.JSZ)).cluster?.leader
+      const holder = replicaOn(n2(answers.JSZ)).cluster?.leader
       const dead = present(answers.JSZ.find((report) => !leads(report) && report.server.name !== holder)).server.name
       answers.JSZ = answers.JSZ.filter(({ server }) => server.name !== dead)
       answers.infos = answers.infos.filter(({ server_name }) => server_name !== dead)
@@ -361,7 +366,7 @@ it("names a dead server once, though the meta leader has forgotten its name", ()
   let dead = ""
   const { members } = readingOf(
     surveyOf((answers) => {
-      const holder = copyOn(present(answers.JSZ[0])).cluster?.leader
+      const holder = replicaOn(present(answers.JSZ[0])).cluster?.leader
       const peer = present(answers.JSZ.find(leads)?.data.meta_cluster?.replicas?.find((one) => one.name !== holder))
       dead = peer.name
       peer.name = `Server name unknown at this time (peerID: ${peer.peer})`
@@ -377,7 +382,7 @@ it("names a dead server once, though the meta leader has forgotten its name", ()
 
 it("does not advise to consume from a full stream that keeps what was consumed", () => {
   const { findings } = readingOf(
-    surveyOf(everyCopy(({ config, state }) => Object.assign(config, { discard: "new", max_msgs: state.messages })))
+    surveyOf(everyReplica(({ config, state }) => Object.assign(config, { discard: "new", max_msgs: state.messages })))
   )
   assert.match(findings[0]?.remedy ?? "", /^raise .*only with workqueue or interest retention$/)
 })
@@ -398,7 +403,7 @@ it.for([true, false])("believes in a leader that sends no report only if it runs
   let leader: string | undefined
   const { groups } = readingOf(
     surveyOf((answers) => {
-      leader = copyOn(n2(answers.JSZ)).cluster?.leader
+      leader = replicaOn(n2(answers.JSZ)).cluster?.leader
       answers.JSZ = answers.JSZ.filter(({ server }) => server.name !== leader)
       if (!isRunning) answers.infos = answers.infos.filter(({ server_name }) => server_name !== leader)
     })
@@ -480,7 +485,7 @@ it.for([
 it.for([0, 1])("finds consumers whose only server is gone (listed: %i)", (count) => {
   const { findings } = readingOf(
     surveyOf((answers) => {
-      const holder = copyOn(n2(answers.JSZ)).cluster?.leader
+      const holder = replicaOn(n2(answers.JSZ)).cluster?.leader
       const dead = present(answers.JSZ.find((report) => !leads(report) && report.server.name !== holder)).server.name
       answers.JSZ = answers.JSZ.filter(({ server }) => server.name !== dead)
       answers.infos = answers.infos.filter(({ server_name }) => server_name !== dead)

@@ -10,9 +10,9 @@ const unrouted = ({ VARZ }) => (VARZ[2].data.remotes = 1)
 const reloaded = ({ VARZ }) => (n2(VARZ).data.config_load_time = "2100-01-01T00:00:00Z")
 
 const found = (chains: ReadonlyArray<ReadonlyArray<typeof valid>>, change = unrouted) => {
-  const look = surveyOf(change)
-  const routes = chains.map((chain, index) => ({ ...look.contacts[index], chain }))
-  return readingOf(look, undefined, { atMillis: now, search: { routes, clients: [], timeoutMillis: 1000 } })
+  const poll = surveyOf(change)
+  const routes = chains.map((chain, index) => ({ ...poll.contacts[index], chain }))
+  return readingOf(poll, undefined, { atMillis: now, search: { routes, clients: [], timeoutMillis: 1000 } })
     .findings.filter(({ code }) => code !== "nats.noRoute")
     .map(({ code, members }) => `${code} ${members.join()}`)
 }

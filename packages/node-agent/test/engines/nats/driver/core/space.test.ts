@@ -1,6 +1,6 @@
 import { assert, it } from "@effect/vitest"
 
-import { copyOn, readingOf, surveyOf } from "../natsSurvey.ts"
+import { replicaOn, readingOf, surveyOf } from "../natsSurvey.ts"
 
 it.each([
   ["the leader", 0, 1, ["outage"]],
@@ -8,7 +8,7 @@ it.each([
   ["both followers", 1, 3, ["outage", "outage"]]
 ])("judges whether clients fail when %s of a stream has no storage left", (_, from, to, levels) => {
   const survey = surveyOf(({ JSZ }) => {
-    const leads = (report: (typeof JSZ)[number]) => Number(copyOn(report).cluster?.leader === report.server.name)
+    const leads = (report: (typeof JSZ)[number]) => Number(replicaOn(report).cluster?.leader === report.server.name)
     for (const { data } of JSZ.toSorted((a, b) => leads(b) - leads(a)).slice(from, to))
       data.storage = 1.01 * data.config.max_storage
   })

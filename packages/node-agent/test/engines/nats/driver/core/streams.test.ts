@@ -1,10 +1,10 @@
 import { assert, it } from "@effect/vitest"
 
-import { copyOn, levelsOf, readingOf, surveyOf } from "../natsSurvey.ts"
+import { replicaOn, levelsOf, readingOf, surveyOf } from "../natsSurvey.ts"
 
-it("calls it an outage, not a lack of servers, when each copy of a stream takes itself for the only one", () => {
+it("calls it an outage, not a lack of servers, when each replica of a stream takes itself for the only one", () => {
   const survey = surveyOf(({ JSZ }) => {
-    for (const report of JSZ) copyOn(report).cluster = { leader: report.server.name }
+    for (const report of JSZ) replicaOn(report).cluster = { leader: report.server.name }
   })
   assert.deepStrictEqual(levelsOf(survey), ["outage nats.noRaftGroup  n1 n2 n3"])
 })

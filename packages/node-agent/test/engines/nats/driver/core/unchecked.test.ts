@@ -4,8 +4,8 @@ import { n2, readingOf, surveyOf } from "../natsSurvey.ts"
 
 const healthy = surveyOf(() => {})
 const failing = (error: string) => surveyOf(({ HEALTHZ }) => (n2(HEALTHZ).data.errors = [{ error }]))
-const marksOf = (look, later?) =>
-  readingOf(look, later).unchecked.flatMap(({ blocks, needs }) => (blocks ? [[needs, blocks.stop?.join()]] : []))
+const marksOf = (poll, later?) =>
+  readingOf(poll, later).unchecked.flatMap(({ blocks, needs }) => (blocks ? [[needs, blocks.stop?.join()]] : []))
 
 it("no server may stop while the health checks are denied or late, and only a denial asks for a permission", () => {
   const unread = surveyOf((answers) => (answers.HEALTHZ = []))

@@ -28,8 +28,8 @@ const asking =
 type Ask = ReturnType<typeof asking>
 
 /**
- * Messages with their only copy on the server that has the tag; with `isTied` they may be nowhere else. Returns their
- * number: ten, or more when an answer came late and a message was sent again.
+ * Messages with their only replica on the server that has the tag; with `isTied` they may be nowhere else. Returns
+ * their number: ten, or more when an answer came late and a message was sent again.
  */
 const streamOn = Effect.fnUntraced(function* (ask: Ask, name: string, server: string, isTied?: boolean) {
   yield* ask(`$JS.API.STREAM.CREATE.${name}`, {

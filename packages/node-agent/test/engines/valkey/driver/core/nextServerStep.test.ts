@@ -58,7 +58,7 @@ it("a replica stays while its primary is down", () => {
   assert.strictEqual(step({ a: dead }, { servers: ["a2"] }), "a does not answer")
 })
 
-it("a silent server is forgotten only when the operator and the cluster both call it dead", () => {
+it("an unreachable server is forgotten only when the operator and the cluster both call it dead", () => {
   const removal = { servers: ["a2"], isDead: true }
   assert.strictEqual(step({ a2: dead }, { servers: ["a2"] }), "a2 does not answer")
   assert.strictEqual(step({ a2: dead }, removal), "wait for the cluster to mark a2 as failed")

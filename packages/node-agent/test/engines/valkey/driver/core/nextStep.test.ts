@@ -98,7 +98,7 @@ describe("nextStep", () => {
 
   it("has nothing to do once every slot is where it is wanted, whatever stands in the way", () => {
     const everywhere = withOwners(Object.fromEntries(moves.map(({ slot }) => [slot, b])))
-    assert.deepStrictEqual(nextStep({ ...everywhere, silent: ["x is down"] }, moves, limits), {
+    assert.deepStrictEqual(nextStep({ ...everywhere, unreachable: ["x is down"] }, moves, limits), {
       left: [],
       dropped: [],
       jobs: [],

@@ -37,7 +37,7 @@ const redis = (millis: string) =>
 describe("findRisk", () => {
   const settings = readSettings(valkey9.settings)
 
-  it("finds none in a server whose silence is noticed before it serves again", () => {
+  it("finds none in a server whose outage is noticed before it serves again", () => {
     assert.deepStrictEqual(settings, { nodeTimeout: 2000, manualFailoverTimeout: 5000 })
     assert.isUndefined(findRisk(settings))
     assert.isUndefined(findRisk({ ...settings, nodeTimeout: 9999 }))

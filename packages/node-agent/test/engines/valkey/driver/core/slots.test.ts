@@ -22,7 +22,7 @@ describe("majorityOwners", () => {
     assert.deepStrictEqual([owners[98], owners[99], owners[slotCount - 1]], ["a", "b", "b"])
   })
 
-  it("is nobody on a tie, and counts primaries that are silent", () => {
+  it("is nobody on a tie, and counts primaries that are unreachable", () => {
     assert.isUndefined(majorityOwners([old, moved], 2)[99])
     assert.isUndefined(majorityOwners([moved, moved], 4)[99])
   })

@@ -26,7 +26,7 @@ const isFullWith = (cluster: Recorded, db0: string) => {
   cluster.says("a2", { db0 })
 }
 
-const waitsForCopy = (cluster: Recorded) => {
+const waitsForFullSync = (cluster: Recorded) => {
   cluster.unlinks("a2")
   cluster.says("a", {}, { connectedReplicas: 1 })
 }
@@ -63,7 +63,7 @@ describe.each(["valkey-9.1.0", "redis-7.0.15"] as const)("a healthy cluster of %
 })
 
 describe("CLUSTERDOWN on the only server that answers", () => {
-  it("is not claimed of the silent servers", () => {
+  it("is not claimed of the unreachable servers", () => {
     const { survey, says } = recorded()
     says("a2", { cluster_state: "fail" })
     const failure = { cause: "refused", detail: "", isRefusal: false } as const
@@ -196,7 +196,7 @@ describe("the findings about a Valkey Cluster", () => {
       /^outage valkey.addressesChanged: .*-h new -p 6379 CLUSTER MEET.*$/
     ],
     [
-      "a copy that overruns the output buffer",
+      "a full sync that overruns the output buffer",
       (c) => {
         c.unlinks("a2")
         c.says("a", { sync_full: "11", client_output_buffer_limit_disconnections: "11" })
@@ -256,19 +256,23 @@ describe("the findings about a Valkey Cluster", () => {
       },
       /^problem member.silent: .* belongs to another cluster.*$/
     ],
-    ["a replica that waits for its copy", waitsForCopy, /^note valkey.replicaNotInSync: .* is doing a full sync.*$/],
+    [
+      "a replica that waits for its full sync",
+      waitsForFullSync,
+      /^note valkey.replicaNotInSync: .* is doing a full sync.*$/
+    ],
     [
       "a replica that has been loading for long",
       (c) => {
-        waitsForCopy(c)
+        waitsForFullSync(c)
         c.says("a2", { master_link_down_since_seconds: "40" })
       },
       /^problem valkey.replicaNotInSync: .* is doing a full sync.*$/
     ],
     [
-      "a replica that never finishes its copy",
+      "a replica that never finishes its full sync",
       (c, isLater) => {
-        waitsForCopy(c)
+        waitsForFullSync(c)
         c.says("a", { sync_full: isLater ? "9" : "8" })
       },
       /^problem valkey.replicaNotInSync: .* keeps requesting a full sync.*$/
@@ -276,7 +280,7 @@ describe("the findings about a Valkey Cluster", () => {
     [
       "a replica that is too old for its primary",
       (c) => {
-        waitsForCopy(c)
+        waitsForFullSync(c)
         c.says("a2", {}, { version: "Redis 7.0.15" })
       },
       /^problem valkey.replicaNotInSync: .* cannot read the snapshots.*\nnote valkey.mixedVersions.*$/
@@ -458,7 +462,7 @@ describe("the findings about a Valkey Cluster", () => {
       ).isOk
     ))
 
-  it("keep a silent server in the zone that it had", () => {
+  it("keep an unreachable server in the zone that it had", () => {
     const { members } = readingAfter((c) => {
       c.dies("a2")
       c.server("a2").zone = "z"

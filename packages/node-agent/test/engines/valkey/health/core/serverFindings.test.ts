@@ -65,7 +65,7 @@ it.each([
   [1, /its log says why/],
   [2, /for lack of a permission/]
 ])(
-  "does not take its own denied command for one of the replica's, with %i refusals between two looks",
+  "does not take its own denied command for one of the replica's, with %i refusals between two surveys",
   (rise, remedy) => {
     const findings = findingsAfter((c, isLater) => {
       c.unlinks("a2")

@@ -60,7 +60,7 @@ describe("the remedy for slots without an owner", () => {
 })
 
 it.each(["Valkey 9.1.0", "Redis 8.8.0"])(
-  "on %s, slots without an owner get no command while a silent primary may have their keys",
+  "on %s, slots without an owner get no command while an unreachable primary may have their keys",
   (version) => {
     const line = findingsAfter((cluster) => {
       for (const { id } of cluster.survey.servers) cluster.says(id, {}, { version, keys: 0 })

@@ -10,7 +10,7 @@ const facts = {
   failing: ["c"],
   overdue: ["c"],
   candidates: fit({ a: "x", b: "y", d: "x", e: "z" }),
-  silent: [],
+  unreachable: [],
   busy: [],
   isPaused: false
 }
@@ -39,7 +39,7 @@ it.each([
   ["stays before replaceAfter", { overdue: [] }, { _tag: "None" }],
   ["stays during its node's turn", { busy: ["c"] }, { _tag: "None" }],
   ["stays during a pause", { isPaused: true }, { problem: "automatic moves are paused" }],
-  ["stays while a member does not respond", { silent: ["f"] }, { problem: "f did not respond" }],
+  ["stays while a member does not respond", { unreachable: ["f"] }, { problem: "f did not respond" }],
   ["stays without a fit spare", { candidates: [{ id: "d", isFit: false }] }, { _tag: "Blocked" }],
   ["stays while most voters fail", { failing: ["a", "c"] }, { remedy: "repair a and c" }],
   ["of the leader needs another leader", { leader: "c" }, { _tag: "Resign" }],

@@ -80,7 +80,8 @@ const unlisted = (
   facts: NatsFacts
 ): ReadonlyArray<Detection & { readonly subject: "consumers" | "streams" | "time" }> => {
   const { assets, members, meta } = facts
-  // A stream without a leader is reported as an outage of its own. A silent server explains nothing: only the list shows what it held alone.
+  // A stream without a leader is reported as an outage of its own.
+  // An unreachable server explains nothing: only the list shows what it held alone.
   const isWaiting = meta !== undefined && assets.some(({ leader }) => leader === undefined)
   if (listFailureOf(facts) === "noAnswer" && !isWaiting) return [{ members: [], subject: "streams" }]
   if (withUnlistedConsumers(facts, "noAnswer").length > 0) return [{ members: [], subject: "consumers" }]
@@ -143,7 +144,7 @@ interface Unanswered extends Detection {
   readonly absent: ReadonlyArray<string>
 }
 
-const silentAssets = (facts: NatsFacts): ReadonlyArray<Unanswered> => {
+const unresponsiveAssets = (facts: NatsFacts): ReadonlyArray<Unanswered> => {
   const apart = new Set([...facts.turnedOff, ...unreported(facts)])
   const absent = facts.members.flatMap(({ isOutOfReach, name, silence }) =>
     (silence !== undefined && isOutOfReach !== true) || apart.has(name) ? [name] : []
@@ -170,7 +171,7 @@ const unreportedConsumers = (facts: NatsFacts): ReadonlyArray<Unanswered> => {
   return perStream(facts, (asset) => {
     const absent = holdersOf(asset).filter((name) => gone.includes(name))
     const stream = listed.get(asset.name)
-    const reports = asset.copies?.map(({ held }) => held)
+    const reports = asset.replicas?.map(({ held }) => held)
     return (
       stream !== undefined &&
       reports !== undefined &&
@@ -185,7 +186,7 @@ const noAnswer = rule({
   code: "nats.noAnswer",
   level: "outage",
   isWaivable: true,
-  detect: (facts: NatsFacts) => [...silentAssets(facts), ...unreportedConsumers(facts)],
+  detect: (facts: NatsFacts) => [...unresponsiveAssets(facts), ...unreportedConsumers(facts)],
   summary: ({ kind, names }) =>
     kind === undefined
       ? `${subjectOf("stream", names)} missing consumers that no answering server holds`

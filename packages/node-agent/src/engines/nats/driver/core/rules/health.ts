@@ -7,7 +7,7 @@ import { errorsOf, isAboutMeta, isAboutOff, isAboutProgress, subjectOfError } fr
 import { graceMillis } from "../times.ts"
 import { namesOf } from "../words.ts"
 
-/** The states of the copies show these already, and with less flicker. */
+/** The states of the replicas show these already, and with less flicker. */
 const isShownElsewhere = (error: string): boolean => isAboutProgress(error) || isAboutMeta(error) || isAboutOff(error)
 
 const aboutStorage =
@@ -17,13 +17,13 @@ const lacksRoom = /assignment error: insufficient storage resources/
 /** Each error may cost a pass over all streams. */
 const errorsMax = 20
 
-const ofCopies = ["copy.cutOff", "copy.behind"]
+const replicaCodes = ["copy.cutOff", "copy.behind"]
 
 interface Failure extends Detection {
   readonly error: string
   /** The account for which the server has no JetStream. */
   readonly account?: string | undefined
-  /** A stream that has no other copy. */
+  /** A stream that has no other replica. */
   readonly lost?: string | undefined
 }
 
@@ -48,7 +48,7 @@ const failureOf = (facts: NatsFacts, name: string): ReadonlyArray<Failure> => {
       account,
       lost,
       ...(lost !== undefined && { level: "outage" }),
-      ...(account !== undefined && { explains: [...ofCopies, "nats.accountsDiffer"] }),
+      ...(account !== undefined && { explains: [...replicaCodes, "nats.accountsDiffer"] }),
       ...(errors.every((one) => stillServes(facts, name, one)) && { impairs: undefined, explains: [] })
     }
   ]
@@ -62,7 +62,7 @@ const missingAccount = ({ system }: NatsFacts, name: string, error: string): str
   return (report.account_details ?? []).some(({ id }) => id === account) ? undefined : account
 }
 
-/** The stream that an error is about, and the servers that report a copy of it. */
+/** The stream that an error is about, and the servers that report a replica of it. */
 const streamIn = ({ system }: NatsFacts, error: string) => {
   const { account, consumer, ...about } = subjectOfError(error)
   const stream = consumer === undefined ? about.stream : undefined
@@ -74,7 +74,10 @@ const streamIn = ({ system }: NatsFacts, error: string) => {
   return { stream, holders: holders.map(({ server }) => server.name) }
 }
 
-/** A server that restarts with less room than a stream's `max_bytes` complains, but goes on with the copy that it has. */
+/**
+ * A server that restarts with less room than a stream's `max_bytes` complains, but goes on with the replica that it
+ * has.
+ */
 const stillServes = (facts: NatsFacts, name: string, error: string): boolean =>
   lacksRoom.test(error) && streamIn(facts, error).holders.includes(name)
 
@@ -111,7 +114,7 @@ export const unhealthy = rule({
   code: "nats.unhealthy",
   level: "problem",
   impairs: "copy",
-  explains: ofCopies,
+  explains: replicaCodes,
   detect: (facts: NatsFacts) => (facts.system?.health ?? []).flatMap(({ server }) => failureOf(facts, server.name)),
   summary: ({ account, error, lost, members }) => {
     const fault =

@@ -5,12 +5,12 @@ import type { NatsFacts } from "../facts.ts"
 import { apiRules } from "./api.ts"
 import { certificateRules } from "./certificates.ts"
 import { consumerRules } from "./consumers.ts"
-import { copyRules } from "./copies.ts"
 import { durabilityRules } from "./durability.ts"
 import { unhealthy } from "./health.ts"
 import { limitRules } from "./limits.ts"
 import { linkRules } from "./links.ts"
 import { membershipRules } from "./membership.ts"
+import { replicaRules } from "./replicas.ts"
 import { settingRules } from "./settings.ts"
 import { spaceRules } from "./space.ts"
 import { streamRules } from "./streams.ts"
@@ -25,7 +25,7 @@ export const natsRules: ReadonlyArray<Rule<NatsFacts>> = [
   ...spaceRules,
   ...limitRules,
   ...streamRules,
-  ...copyRules,
+  ...replicaRules,
   ...consumerRules,
   ...settingRules,
   ...durabilityRules

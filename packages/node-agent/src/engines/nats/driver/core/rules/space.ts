@@ -39,23 +39,23 @@ const serverStores = ({ system }: NatsFacts) =>
  */
 export const tiersOf = ({
   limits
-}: NatsFacts): ReadonlyArray<{ owner: string; copies: number; usage: AccountReport }> => {
+}: NatsFacts): ReadonlyArray<{ owner: string; replicas: number; usage: AccountReport }> => {
   const tiers = Object.entries(limits?.tiers ?? {})
-  if (tiers.length === 0) return limits === undefined ? [] : [{ owner: "the account", copies: 1, usage: limits }]
+  if (tiers.length === 0) return limits === undefined ? [] : [{ owner: "the account", replicas: 1, usage: limits }]
   return tiers.map(([tier, usage]) => ({
     owner: `the account's tier ${tier}`,
-    copies: Number(tier.slice(1)) || 1,
+    replicas: Number(tier.slice(1)) || 1,
     usage
   }))
 }
 
 const accountStores = (facts: NatsFacts) =>
-  tiersOf(facts).flatMap(({ copies, owner, usage }) =>
+  tiersOf(facts).flatMap(({ replicas, owner, usage }) =>
     stores.map(({ type, ...keys }) => {
       const reserved = usage[keys.reserved] ?? 0
       const max = usage.limits?.[keys.max] ?? 0
       const fill =
-        max > 0 ? fillOf(usage[keys.used] ?? 0, reserved * copies, max * copies, nextSize(facts, type)) : undefined
+        max > 0 ? fillOf(usage[keys.used] ?? 0, reserved * replicas, max * replicas, nextSize(facts, type)) : undefined
       return { members: [], subject: `${type} storage of ${owner}`, owner, type, fill, reserved, max }
     })
   )

@@ -42,8 +42,8 @@ const streamSealed = rule({
 })
 
 /** The servers that each take themselves for the stream's only one. */
-const loners = ({ copies = [] }: Asset): ReadonlyArray<string> =>
-  copies.flatMap(({ held: { cluster, config }, server }) =>
+const loners = ({ replicas = [] }: Asset): ReadonlyArray<string> =>
+  replicas.flatMap(({ held: { cluster, config }, server }) =>
     config.num_replicas > 1 && cluster?.leader === server.name && (cluster.replicas ?? []).length === 0
       ? [server.name]
       : []
@@ -84,27 +84,27 @@ const tooFewReplicas = rule({
 })
 
 /** An origin sends a heartbeat every second. */
-const silenceMillisMax = 8000
+const inactiveMillisMax = 8000
 
 interface SourceFault extends Partial<Detection> {
   readonly origin: string
-  readonly state: "ahead" | "silent" | "silentFromAfar"
+  readonly state: "ahead" | "unreachable" | "unreachableExternal"
   readonly error?: string | undefined
 }
 
 const sourcesOf = ({ mirror, sources }: Stream) => [mirror, ...(sources ?? [])].flatMap((source) => source ?? [])
 
-const silentSource = (asset: StreamAsset): SourceFault | undefined => {
+const unreachableSource = (asset: StreamAsset): SourceFault | undefined => {
   const { cluster, created } = asset.stream
   const broken = sourcesOf(asset.stream).find(
-    ({ active = 0, error }) => error !== undefined || active < 0 || active > silenceMillisMax * 1e6
+    ({ active = 0, error }) => error !== undefined || active < 0 || active > inactiveMillisMax * 1e6
   )
   if (broken === undefined) return undefined
   const { active = 0, error, external, name } = broken
   const isNew = error === undefined && active < 0 && !isSettled(cluster?.leader_since ?? created, leadersTime(asset))
   return {
     origin: name,
-    state: external === undefined ? "silent" : "silentFromAfar",
+    state: external === undefined ? "unreachable" : "unreachableExternal",
     error: error?.description,
     lasts: isNew ? graceMillis : 0
   }
@@ -133,7 +133,7 @@ const rewoundSource = ({ name, stream }: StreamAsset, { ledStreams }: NatsFacts)
 const sourceBroken = rule({
   code: "nats.sourceBroken",
   level: "problem",
-  detect: (facts: NatsFacts) => perStream(facts, (asset) => rewoundSource(asset, facts) ?? silentSource(asset)),
+  detect: (facts: NatsFacts) => perStream(facts, (asset) => rewoundSource(asset, facts) ?? unreachableSource(asset)),
   summary: ({ error, names, origin, state }) =>
     state === "ahead"
       ? `${subjectOf("stream", names)} ahead of the source ${origin}, so its new messages may be skipped`
@@ -141,8 +141,8 @@ const sourceBroken = rule({
   remedy: ({ origin, state }) =>
     ({
       ahead: `${origin} has lost messages or was recreated; save the copied messages and recreate their stream, or recreate ${origin} with a first_seq above what was copied`,
-      silent: `check that ${origin} exists and has a leader`,
-      silentFromAfar: `check that ${origin} exists, and the way to it: the API prefix or domain, the exports and imports, and the leaf node connection`
+      unreachable: `check that ${origin} exists and has a leader`,
+      unreachableExternal: `check that ${origin} exists, and the way to it: the API prefix or domain, the exports and imports, and the leaf node connection`
     })[state],
   page: {
     meaning:

@@ -65,6 +65,6 @@ const meaningOf = (
   if (stream === undefined) return { unloaded: `the streams of account ${account}` }
   const set = sets.get(`${account}/${stream}`)
   if (set === undefined) return { unloaded: `${account}/${stream}` }
-  // The removal watches the copies of a stream that is served, but not those of its consumers.
+  // The removal watches the replicas of a stream that is served, but not those of its consumers.
   return consumer === undefined || set.isMoving || isAboutProgress(error) ? {} : { unexplained: error }
 }

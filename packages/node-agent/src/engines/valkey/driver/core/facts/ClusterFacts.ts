@@ -18,7 +18,7 @@ export interface ClusterServer extends Server, Pick<SurveyedServer, "twinAddress
   readonly opinions: ReadonlyArray<Opinion>
   /** Whether the cluster would let it take over by itself. */
   readonly mayFailOver: boolean
-  /** Of a silent server: where it answers instead, found in its primary's list of replicas. */
+  /** Of an unreachable server: where it answers instead, found in its primary's list of replicas. */
   readonly replicatesFrom: string | undefined
   /** Whether a server without `cluster-enabled` answers at its address. */
   readonly isStandalone: boolean

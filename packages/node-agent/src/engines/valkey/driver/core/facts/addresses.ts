@@ -65,7 +65,7 @@ export const farSide = ({ servers, shards }: ClusterFacts): ReadonlyArray<Cluste
   return 2 * shards.filter(({ primary }) => far.includes(primary)).length > shards.length ? far : []
 }
 
-/** Whether a silent server may well run, at another address or across a network split. */
+/** Whether an unreachable server may well run, at another address or across a network split. */
 export const mayRunElsewhere = (facts: ClusterFacts, server: ClusterServer): boolean =>
   isHeardFrom(facts, server) ||
   server.replicatesFrom !== undefined ||

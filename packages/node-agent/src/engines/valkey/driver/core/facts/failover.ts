@@ -21,13 +21,13 @@ export interface Failover {
 export const failoverOf = (facts: ClusterFacts, shard: ClusterShard): Failover | undefined => {
   const successor = successorIn(shard)
   if (successor === undefined) return undefined
-  const silentMillis = Math.max(0, ...shard.primary.opinions.map(({ waitedMillis }) => waitedMillis))
+  const unreachableMillis = Math.max(0, ...shard.primary.opinions.map(({ waitedMillis }) => waitedMillis))
   const obstacle = obstacleTo(facts, shard, successor)
-  const staleness = stalenessOf(successor, silentMillis)
+  const staleness = stalenessOf(successor, unreachableMillis)
   // After the node timeout, the news takes half as long again to spread, and the election about a second.
   const timeout = Number(successor.answer.settings?.["cluster-node-timeout"] ?? 15_000)
   const longestMillis = 1.5 * timeout + 2000
-  const isInTime = silentMillis === 0 ? !hasFailed(shard.primary) : silentMillis < longestMillis
+  const isInTime = unreachableMillis === 0 ? !hasFailed(shard.primary) : unreachableMillis < longestMillis
   return {
     successor,
     obstacle,
@@ -50,8 +50,8 @@ const obstacleTo = (facts: ClusterFacts, shard: ClusterShard, successor: Cluster
 const isGone = (voter: ClusterServer): boolean =>
   hasFailed(voter) || (voter.failure?.cause === "refused" && voter.opinions.every(({ node }) => !node.isConnected))
 
-const stalenessOf = ({ answer }: Answering, silentMillis: number): Failover["staleness"] => {
+const stalenessOf = ({ answer }: Answering, unreachableMillis: number): Failover["staleness"] => {
   const downMillis = 1000 * countOf(answer, "master_link_down_since_seconds")
   if (downMillis < 0) return "neverSynced"
-  return silentMillis > 0 && downMillis > silentMillis + 5000 ? "lostLinkEarlier" : undefined
+  return unreachableMillis > 0 && downMillis > unreachableMillis + 5000 ? "lostLinkEarlier" : undefined
 }

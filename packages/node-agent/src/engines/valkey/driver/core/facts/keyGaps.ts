@@ -34,7 +34,7 @@ const hasFewer = (replica: Answer, primary: Answer, removed = 0): boolean =>
   databasesOf(primary).some((name) => keysIn(replica, name) < keysIn(primary, name) - removed - uncountedRemovals)
 
 /**
- * Whether the replica still lacks keys that its primary had at the earlier look. It works at any rate of writes, but
+ * Whether the replica still lacks keys that its primary had at the earlier survey. It works at any rate of writes, but
  * only while no client removes keys.
  */
 export const lacksEarlierKeys = ({ answer, earlier }: Answering, replica: Answering): boolean => {
@@ -43,13 +43,13 @@ export const lacksEarlierKeys = ({ answer, earlier }: Answering, replica: Answer
   return (
     keyCountsOf(answer).keys?.removals === keyCountsOf(earlier).keys?.removals &&
     hasFewer(replica.answer, earlier, expired) &&
-    // The replica may have answered later than the primary, after a removal. So the gap must show in both looks.
+    // The replica may have answered later than the primary, after a removal. So the gap must show in both surveys.
     hasFewer(replica.earlier ?? earlier, earlier)
   )
 }
 
 /**
- * Whether a second look should tell if a replica lacks keys. That is common under writes, so only a thorough survey,
+ * Whether a second survey should tell if a replica lacks keys. That is common under writes, so only a thorough survey,
  * which has `access`, waits for one.
  */
 export const mayLackKeys = ({ primary: { answer: primary }, replicas }: Shard): boolean =>

@@ -9,7 +9,7 @@ import { type Answer, type Answering, answers, countOf, fieldOf, type Server, ty
  */
 const lagBytesMax = 2 ** 20
 
-/** Whether a replica has its copy, and is connected to a primary. */
+/** Whether a replica has finished its full sync, and is connected to a primary. */
 export const isLinked = ({ summary }: Answer): boolean => summary.isReplicating === true
 
 /** How much of the stream of writes a server has. */
@@ -24,7 +24,7 @@ export const replicaState = (shard: Shard, replica: Answering): ReplicaCopy["sta
   const { primary } = shard
   const { answer, primaryId } = replica
   if (primaryId !== primary.id) return "cutOff"
-  if (!isLinked(answer)) return isLoadingCopy(shard, replica, "answer") ? "behind" : "cutOff"
+  if (!isLinked(answer)) return isInFullSync(shard, replica, "answer") ? "behind" : "cutOff"
   if (primary.answer === undefined) return "unknown"
   if (!shareHistory(answer, primary.answer)) return "cutOff"
   const isReceiving = countOf(answer, "master_last_io_seconds_ago") <= 1
@@ -32,8 +32,8 @@ export const replicaState = (shard: Shard, replica: Answering): ReplicaCopy["sta
   return lag <= (isReceiving && primary.earlier === undefined ? lagBytesMax : 0) ? "current" : "behind"
 }
 
-/** A replica that waits for its copy to begin is connected, but only its primary says so. */
-export const isLoadingCopy = ({ primary, replicas }: Shard, replica: Server, when: "answer" | "earlier"): boolean => {
+/** A replica that waits for its full sync to begin is connected, but only its primary says so. */
+export const isInFullSync = ({ primary, replicas }: Shard, replica: Server, when: "answer" | "earlier"): boolean => {
   const own = replica[when]
   const ofPrimary = primary[when]
   if (own === undefined || isLinked(own)) return false
@@ -49,10 +49,10 @@ export const linkOf = ({ primary }: Shard, { ipAddress }: Server) =>
   primary.answer?.links.find(({ address }) => address === ipAddress)
 
 /**
- * A replica that cannot create the file for its copy blocks for seconds at each try. Its primary has sent the copy, and
- * hears of no progress.
+ * A replica that cannot create the file for a full sync blocks for seconds at each try. Its primary has sent the data,
+ * and hears of no progress.
  */
-export const awaitsCopy = (shard: Shard, replica: Server): boolean => {
+export const awaitsFullSync = (shard: Shard, replica: Server): boolean => {
   const link = linkOf(shard, replica)
   return link?.isOnline === true && link.offset === 0 && offsetOf(shard.primary.answer) > 0
 }

@@ -22,7 +22,7 @@ export interface Server {
   /** Where it answers, or else where clients are sent. */
   readonly address: string
   readonly answer: Answer | undefined
-  /** Its answer at the earlier look. */
+  /** Its answer at the earlier survey. */
   readonly earlier: Answer | undefined
   /** Why it gives no answer at its address. */
   readonly failure: MemberSilence | undefined
@@ -53,7 +53,7 @@ export interface ServerFacts<S extends Server = Server> {
   readonly client: Client
 }
 
-/** How long a state that is normal for a moment must last, in ms. The second look comes later than this. */
+/** How long a state that is normal for a moment must last, in ms. The second survey comes later than this. */
 export const moment = 1000
 
 /** Adds what is parsed from the fields. */
@@ -87,8 +87,8 @@ export const fieldOf = (answer: Answer | undefined, field: InfoField): string | 
 export const countOf = (answer: Answer | undefined, field: InfoField): number => Number(fieldOf(answer, field) ?? 0)
 
 /**
- * By how much a counter of `INFO` has risen since the earlier look; 0 without one. Errors read like `count=3`, commands
- * like `failed_calls=3`.
+ * By how much a counter of `INFO` has risen since the earlier survey; 0 without one. Errors read like `count=3`,
+ * commands like `failed_calls=3`.
  */
 export const riseOf = ({ answer, earlier }: Server, field: InfoField): number => {
   const read = (one: Answer) => Number(fieldOf(one, field)?.replace(/^.*(count|failed_calls)=/, "") ?? 0)
@@ -112,7 +112,7 @@ export const refusalOf = ({
 }
 
 /**
- * A replica that loads a full sync is not silent, and neither is a server that says why it refuses us: rules judge
+ * A replica that loads a full sync counts as responding, and so does a server that says why it refuses us: rules judge
  * those.
  */
 export const silenceOf = (server: Server): MemberSilence | undefined => {

@@ -7,7 +7,7 @@ import { answers, isPrimary, namesOf } from "../facts/serverFacts.ts"
 import { parseAddress } from "../replies.ts"
 import { clusterCommand, serverCommand } from "../valkeyCommands.ts"
 
-/** One way in which an address is wrong. With a `cause`, it explains the silence of its members. */
+/** One way in which an address is wrong. With a `cause`, it explains why its members do not respond. */
 interface WrongAddress extends Detection {
   readonly symptom: string
   readonly advice: string

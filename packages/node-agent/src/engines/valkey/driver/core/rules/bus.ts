@@ -100,7 +100,7 @@ const unknownMember = rule({
         2 * primaries.length > facts.shards.length ? primaries.find(({ id }) => id === server.primaryId) : undefined
       const wasForgetRun = primaries.length > 0 && facts.answering.some((other) => hasRun(other, "forget"))
       const mayBeJoining = forgottenBy === undefined && !wasForgetRun && server.opinions.length > 0
-      // Valkey's forgotten servers keep introducing themselves, so two looks rarely agree.
+      // Valkey's forgotten servers keep introducing themselves, so two surveys rarely agree.
       const otherwise = forgottenBy !== undefined && wasForgetRun ? 0 : moment
       return [
         {

@@ -136,7 +136,7 @@ const holdsClientsBack = (answer: Answer): boolean => {
 const pauseAt = (facts: ServerFacts, server: Server) => {
   const reason = fieldOf(server.answer, "paused_reason") ?? "client_pause"
   const found = { ...caseAt(facts, server), reason, isByClient: reason === "client_pause" }
-  // The server ends its own pauses, but the looks of one `check` may meet several of them.
+  // The server ends its own pauses, but the surveys of one `check` may meet several of them.
   if (!found.isByClient) return { ...found, level: "problem" as const, lasts: 60_000 }
   const isLong = countOf(server.answer, "paused_timeout_milliseconds") > 2000
   return { ...found, impairs: "copy" as const, lasts: isLong ? 0 : moment }

@@ -52,7 +52,7 @@ const mostlyFailed = (answer: Answer | undefined): ReadonlyArray<string> =>
     (command) => callsOf(answer, command, "failed_calls") > Math.max(2, callsOf(answer, command, "calls") / 2)
   )
 
-/** Whether the server has counted such failures, so that a second look must tell whether they go on. */
+/** Whether the server has counted such failures, so that a second survey must tell whether they go on. */
 export const hasCountedFailures = ({ answer }: Server): boolean => mostlyFailed(answer).length > 0
 
 const failed = (server: Server): ReadonlyArray<Failure> => {

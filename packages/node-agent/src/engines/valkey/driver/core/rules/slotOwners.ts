@@ -109,7 +109,7 @@ const clusterDown = rule({
     ]
   },
   summary: ({ down }, { servers }) => {
-    // The silent servers may be serving, out of reach of the ones that answer.
+    // The unreachable servers may be serving, out of reach of the ones that answer.
     const who =
       down.length === servers.length
         ? "every server refuses"

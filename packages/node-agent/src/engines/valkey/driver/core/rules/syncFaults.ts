@@ -2,7 +2,7 @@
 import type { Detection } from "@coterie/election/rules"
 
 import { countsDiffer, lacksEarlierKeys } from "../facts/keyGaps.ts"
-import { awaitsCopy, isLinked, isLoadingCopy, replicaState } from "../facts/replication.ts"
+import { awaitsFullSync, isLinked, isInFullSync, replicaState } from "../facts/replication.ts"
 import { type Answer, type Answering, countOf, fieldOf, riseOf, type Server, type Shard } from "../facts/serverFacts.ts"
 import { parseAddress } from "../replies.ts"
 import { type Client, serverCommand } from "../valkeyCommands.ts"
@@ -17,7 +17,7 @@ export interface SyncFault extends Omit<Detection, "members"> {
 /** A shard whose primary answers. */
 type Served = Shard & { readonly primary: Answering }
 
-/** What to do about a replica that does not load its copy. */
+/** What to do about a replica that does not complete its full sync. */
 export const checkItsDir = "if this persists, its log says why: check the free space and the permissions of its dir"
 
 /** Such as `primaryauth`; Redis knows only the older name. */
@@ -32,7 +32,7 @@ export const syncFaultOf = (shard: Served, replica: Answering, client: Client): 
     return (
       tooOld(shard.primary.answer, replica.answer) ??
       failingSync(shard, replica, client) ??
-      dropsCopy(shard, replica) ??
+      dropsFullSync(shard, replica) ??
       loading(shard, replica) ?? { symptom: "is not replicating", advice: howToLink(shard.primary, replica) }
     )
   if (state === "cutOff")
@@ -86,7 +86,7 @@ const tooOld = (
       }
     : undefined
 
-/** Our own questions at the earlier look count too, where we lack an optional right. */
+/** Our own questions at the earlier survey count too, where we lack an optional right. */
 const isRefusingRights = (primary: Server): boolean =>
   riseOf(primary, "errorstat_NOPERM") > (primary.earlier?.denied?.length ?? 0)
 
@@ -94,14 +94,16 @@ const isRefusingLogins = (primary: Server): boolean =>
   (["errorstat_WRONGPASS", "errorstat_NOAUTH", "cmdstat_auth"] as const).some((field) => riseOf(primary, field) > 0)
 
 /**
- * The buffer may take longer to fill than the time between two looks. So without a rise, the counter must account for
+ * The buffer may take longer to fill than the time between two surveys. So without a rise, the counter must account for
  * most full syncs.
  */
 const overrunsBuffer = (primary: Answering): boolean => {
   const counter = "client_output_buffer_limit_disconnections"
   const dropped = countOf(primary.answer, counter)
-  const copies = countOf(primary.answer, "sync_full")
-  return (riseOf(primary, counter) > 0 && copies > 1) || (Math.min(dropped, copies) >= 3 && 2 * dropped >= copies)
+  const fullSyncs = countOf(primary.answer, "sync_full")
+  return (
+    (riseOf(primary, counter) > 0 && fullSyncs > 1) || (Math.min(dropped, fullSyncs) >= 3 && 2 * dropped >= fullSyncs)
+  )
 }
 
 const failingSync = (shard: Served, replica: Answering, client: Client): SyncFault | undefined => {
@@ -119,9 +121,9 @@ const failingSync = (shard: Served, replica: Answering, client: Client): SyncFau
       command: serverCommand(client, primary, raiseBuffer(primary.answer))
     }
   // It has asked since, and is neither loading nor linked.
-  const hasGivenUp = syncing.length === 1 && !isLoadingCopy(shard, replica, "answer")
-  // Each of them may ask for one copy, unless it had done so already.
-  const expected = syncing.filter((other) => !isLoadingCopy(shard, other, "earlier")).length
+  const hasGivenUp = syncing.length === 1 && !isInFullSync(shard, replica, "answer")
+  // Each of them may ask for one full sync, unless it had done so already.
+  const expected = syncing.filter((other) => !isInFullSync(shard, other, "earlier")).length
   return requests > (hasGivenUp ? 0 : expected) ? { ...fault, advice: "the logs of the two say why" } : undefined
 }
 
@@ -132,17 +134,17 @@ const raiseBuffer = ({ settings }: Answer): string => {
 }
 
 /** Each try begins with a partial sync that is refused. */
-const dropsCopy = (shard: Served, replica: Answering): SyncFault | undefined =>
-  awaitsCopy(shard, replica) &&
+const dropsFullSync = (shard: Served, replica: Answering): SyncFault | undefined =>
+  awaitsFullSync(shard, replica) &&
   !replica.answer.summary.isSyncing &&
   countOf(shard.primary.answer, "sync_partial_err") >= 3
     ? { symptom: "has requested a full sync, and has not finished it", advice: checkItsDir }
     : undefined
 
 const loading = (shard: Served, replica: Answering): SyncFault | undefined => {
-  if (!isLoadingCopy(shard, replica, "answer")) return undefined
+  if (!isInFullSync(shard, replica, "answer")) return undefined
   const { answer } = shard.primary
-  // A copy should take no longer than at 10 MB per second.
+  // A full sync should take no longer than at 10 MB per second.
   const allowedMillis = 30_000 + answer.summary.usedBytes / 10_000
   return {
     lasts: 1000 * secondsOutOfSync(answer, replica.answer) > allowedMillis ? 0 : allowedMillis,
@@ -152,7 +154,7 @@ const loading = (shard: Served, replica: Answering): SyncFault | undefined => {
   }
 }
 
-/** For how long the replica has been without a copy, at least. One that was never linked does not say since when. */
+/** For how long the replica has been out of sync, at least. One that was never linked does not say since when. */
 const secondsOutOfSync = (primary: Answer, replica: Answer): number =>
   Math.max(
     countOf(replica, "master_link_down_since_seconds"),

@@ -81,9 +81,9 @@ const howToAssign = (
 ): { readonly advice: string; readonly command?: string } => {
   const { answering, client, servers } = facts
   const assign = "assign each to the primary that has its keys"
-  const silent = servers.filter((server) => !answers(server) && server.primaryId === undefined)
-  if (silent.length > 0)
-    return { advice: `first bring back ${fewOf(namesOf(silent))}, which may have their keys; then ${assign}` }
+  const unreachable = servers.filter((server) => !answers(server) && server.primaryId === undefined)
+  if (unreachable.length > 0)
+    return { advice: `first bring back ${fewOf(namesOf(unreachable))}, which may have their keys; then ${assign}` }
   const [holder, ...others] = answering.filter(
     (server) =>
       server.primaryId === undefined &&

@@ -30,7 +30,7 @@ it("a stream or an account that the server has not loaded is named", () => {
   })
 })
 
-it("copies that catch up or move are no obstacle", () => {
+it("replicas that catch up or move are no obstacle", () => {
   const behind = [
     "JetStream stream 'APP > ORDERS' is not current: stream not found",
     "JetStream consumer 'APP > ORDERS > worker' is not current: group node unhealthy"

@@ -2,7 +2,7 @@
 import { assert, it } from "@effect/vitest"
 
 import { present } from "../../../../../../election/test/support/present.ts"
-import { type Answers, everyCopy, old, readingOf, surveyOf } from "../natsSurvey.ts"
+import { type Answers, everyReplica, old, readingOf, surveyOf } from "../natsSurvey.ts"
 
 const lately = "2100-01-01T00:00:00Z"
 const longAgo = "2020-01-01T00:00:00Z"
@@ -14,7 +14,7 @@ const followersOf = (group: string, error: string | undefined, change?: (answers
   const { groups } = readingOf(
     surveyOf((answers) => {
       for (const { data } of answers.HEALTHZ) data.errors = error === undefined ? [] : [{ error }]
-      everyCopy(({ cluster }) => cluster?.replicas?.forEach(lag))(answers)
+      everyReplica(({ cluster }) => cluster?.replicas?.forEach(lag))(answers)
       for (const { data } of answers.JSZ) data.meta_cluster?.replicas?.forEach(lag)
       change?.(answers)
     })
@@ -33,8 +33,8 @@ it.each([
     "JetStream consumer 'APP > T > S' is not current: group node unhealthy",
     "current"
   ]
-])("judges a stream's copy with a small lag %s", (_, last_ts, error, expected) => {
-  const written = everyCopy(({ state }) => (state.last_ts = last_ts))
+])("judges a stream's replica with a small lag %s", (_, last_ts, error, expected) => {
+  const written = everyReplica(({ state }) => (state.last_ts = last_ts))
   assert.deepStrictEqual(followersOf("S", error, written), [expected, expected])
 })
 
@@ -47,10 +47,10 @@ it.each([
     "JetStream consumer 'APP > S > C' is not current: group node unhealthy",
     "behind"
   ]
-])("judges a consumer's copy with a small lag %s", (_, last_active, error, expected) => {
-  const consumed = everyCopy((copy) => {
+])("judges a consumer's replica with a small lag %s", (_, last_active, error, expected) => {
+  const consumed = everyReplica((replica) => {
     const delivered = { stream_seq: 0, last_active }
-    copy.consumer_detail = [{ ...old, name: "C", cluster: present(copy.cluster), delivered }]
+    replica.consumer_detail = [{ ...old, name: "C", cluster: present(replica.cluster), delivered }]
   })
   assert.deepStrictEqual(followersOf("S/C", error, consumed), [expected, expected])
 })

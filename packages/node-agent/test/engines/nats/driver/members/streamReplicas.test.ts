@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 
 import { said } from "../../../../../../election/test/support/removals.ts"
 import { hostsOf } from "../../../../../src/engines/nats/driver/core/placement.ts"
-import { lastSequences, replicaSetsIn } from "../../../../../src/engines/nats/driver/members/streamCopies.ts"
+import { lastSequences, replicaSetsIn } from "../../../../../src/engines/nats/driver/members/streamReplicas.ts"
 
 const MiB = 2 ** 20
 

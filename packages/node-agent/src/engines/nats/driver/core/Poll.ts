@@ -1,5 +1,5 @@
-/** One round of responses from the cluster (a `Look`), plus the results of probing the configured ports. */
-import type { Contact, NatsLook, PortSearch } from "../NatsSurvey.ts"
+/** One round of responses from the cluster (a `Poll`), plus the results of probing the configured ports. */
+import type { Contact, NatsPoll, PortSearch } from "../NatsSurvey.ts"
 import { clientAddressBeside } from "./addresses.ts"
 
 /** The name behind a peer id, found with the help of known names; otherwise the id. */
@@ -14,7 +14,7 @@ export interface RoutePort {
 }
 
 /** Without a search, its lists of routes are empty. */
-export interface Look extends NatsLook {
+export interface Poll extends NatsPoll {
   readonly nameOfPeer: NameOfPeer
   /** The configured route addresses at which no server answers. */
   readonly deadRoutes: ReadonlyArray<Contact>
@@ -24,40 +24,40 @@ export interface Look extends NatsLook {
   readonly unreadRoutes: ReadonlyArray<string>
 }
 
-/** A port that is silent for less than this may only be slow. */
+/** How long a port has to respond. One that times out sooner may only be slow. */
 export const searchMillis = 1000
 
 /** Adds the routes that are dead, and those of the `missing` servers that still greet clients beside a route. */
 export const withSearch = (
-  look: Look,
+  poll: Poll,
   { clients, routes, timeoutMillis }: PortSearch,
   missing: ReadonlyArray<string>
-): Look => {
+): Poll => {
   const dead = routes.filter(({ silence }) => silence !== undefined)
   const certain = dead.filter(({ silence }) => silence?.cause !== "timedOut")
   const beside = (route: Contact) => {
-    const address = clientAddressBeside(look, route.address)
+    const address = clientAddressBeside(poll, route.address)
     return (contact: Contact) => contact.address === address
   }
   // A stranger beside the only dead route has taken the place of the only missing server.
   const stranger = certain
     .flatMap((route) => clients.filter(beside(route)))
-    .find(({ info }) => info !== undefined && info.cluster !== look.entry?.cluster)
+    .find(({ info }) => info !== undefined && info.cluster !== poll.entry?.cluster)
   const [name] = missing
   if (name !== undefined && stranger !== undefined && missing.length === 1 && certain.length === 1)
     return {
-      ...look,
-      contacts: [...look.contacts, stranger],
-      remembered: new Map([...look.remembered, [name, stranger.address]])
+      ...poll,
+      contacts: [...poll.contacts, stranger],
+      remembered: new Map([...poll.remembered, [name, stranger.address]])
     }
   const isMissing = ({ info }: Contact) =>
-    info !== undefined && missing.some((one) => look.nameOfPeer(one, [info.server_name]) === info.server_name)
+    info !== undefined && missing.some((one) => poll.nameOfPeer(one, [info.server_name]) === info.server_name)
   const answering = routes.filter(({ chain, info }) => info !== undefined || chain.length > 0)
   const nameAt = (route: Contact) =>
-    (route.info ?? [...look.contacts, ...clients].find(beside(route))?.info)?.server_name ?? route.address
+    (route.info ?? [...poll.contacts, ...clients].find(beside(route))?.info)?.server_name ?? route.address
   return {
-    ...look,
-    contacts: [...look.contacts, ...clients.filter(isMissing)],
+    ...poll,
+    contacts: [...poll.contacts, ...clients.filter(isMissing)],
     routePorts: [...new Map(answering.map((route) => [nameAt(route), route.chain]))].map(([name, chain]) => ({
       name,
       chain

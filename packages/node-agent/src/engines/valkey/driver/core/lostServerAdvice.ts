@@ -3,13 +3,13 @@ import type { EngineMember } from "@coterie/election"
 
 import { isCutOff, isReachedByPeers } from "./facts/bus.ts"
 import type { ClusterFacts, ClusterServer, ClusterShard } from "./facts/ClusterFacts.ts"
-import { awaitsCopy, successorIn } from "./facts/replication.ts"
+import { awaitsFullSync, successorIn } from "./facts/replication.ts"
 import { answers, shardOf } from "./facts/serverFacts.ts"
 import { beforeClusterFix } from "./rules/openSlots.ts"
 import { checkItsDir } from "./rules/syncFaults.ts"
 import { clusterCommand } from "./valkeyCommands.ts"
 
-/** The command that removes a silent server, or a remedy in place of the usual one. */
+/** The command that removes an unreachable server, or a remedy in place of the usual one. */
 export const adviceFor = (
   facts: ClusterFacts,
   server: ClusterServer
@@ -31,7 +31,7 @@ export const adviceFor = (
 const replicaRemedy = (shard: ClusterShard, server: ClusterServer): string | undefined => {
   if (isSuperseded(shard, server))
     return `don't start it until the other servers reach ${shard.primary.name}: that server has taken over, so writes to ${server.name} would be lost`
-  return server.failure?.cause === "timedOut" && awaitsCopy(shard, server)
+  return server.failure?.cause === "timedOut" && awaitsFullSync(shard, server)
     ? `it has requested a full sync from its primary, and has not finished it; ${checkItsDir}`
     : undefined
 }

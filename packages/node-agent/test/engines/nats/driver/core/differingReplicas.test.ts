@@ -3,8 +3,8 @@ import { assert, it } from "@effect/vitest"
 import { present } from "../../../../../../election/test/support/present.ts"
 import {
   type Answers,
-  copyOn,
-  everyCopy,
+  replicaOn,
+  everyReplica,
   idle,
   levelsOf,
   n2,
@@ -22,14 +22,14 @@ it.for([
   [{ max_age: 1e9 }, true, "problem"],
   [{ allow_msg_ttl: true }, true, "note"],
   [{ retention: "interest" }, false, undefined]
-] as const)("judges a copy that lacks an earlier message (%j, idle: %s)", ([config, isIdle, level]) => {
+] as const)("judges a replica that lacks an earlier message (%j, idle: %s)", ([config, isIdle, level]) => {
   const { findings } = readingOf(
     surveyOf(
-      everyCopy((copy) => {
-        if (isIdle) idle(copy)
-        Object.assign(copy.config, config)
-        const isLeader = copy.cluster?.replicas?.every(({ name }) => name !== copy.cluster?.leader)
-        Object.assign(copy.state, { last_seq: 9, messages: isLeader === true ? 9 : 8 })
+      everyReplica((replica) => {
+        if (isIdle) idle(replica)
+        Object.assign(replica.config, config)
+        const isLeader = replica.cluster?.replicas?.every(({ name }) => name !== replica.cluster?.leader)
+        Object.assign(replica.state, { last_seq: 9, messages: isLeader === true ? 9 : 8 })
       })
     )
   )
@@ -40,10 +40,10 @@ it.for([
   ["the gap is still there", { last_seq: 12, leader: 12, other: 11 }, "problem"],
   ["the leader has deleted the message too", { last_seq: 12, leader: 11, other: 11 }, "note"],
   ["clients go on deleting", { last_seq: 12, leader: 10, other: 9 }, "note"]
-] as const)("looks again at a copy of a busy stream that lacks a message: %s", ([, then, level]) => {
+] as const)("polls again for a replica of a busy stream that lacks a message: %s", ([, then, level]) => {
   const surveyAt = ({ last_seq, leader, other }: Record<keyof typeof then, number>) =>
     surveyOf(
-      everyCopy(({ cluster, state }) => {
+      everyReplica(({ cluster, state }) => {
         const isLeader = cluster?.replicas?.every(({ name }) => name !== cluster.leader)
         Object.assign(state, { last_seq, messages: isLeader === true ? leader : other })
       })
@@ -56,25 +56,25 @@ it.for(["workqueue", "max_age"])("only notes a difference while messages are bei
   const { findings } = readingOf(
     surveyOf(({ JSZ }) => {
       for (const [index, report] of JSZ.entries()) {
-        const copy = idle(copyOn(report))
-        Object.assign(copy.state, { first_seq: 1 + index, last_seq: 9, messages: 9 - index })
-        Object.assign(copy.config, way === "max_age" ? { max_age: 1e9 } : { retention: way })
+        const replica = idle(replicaOn(report))
+        Object.assign(replica.state, { first_seq: 1 + index, last_seq: 9, messages: 9 - index })
+        Object.assign(replica.config, way === "max_age" ? { max_age: 1e9 } : { retention: way })
         const ack_floor = { stream_seq: 1, last_active: present(report.server.time) }
-        copy.consumer_detail = [{ name: "C", cluster: present(copy.cluster), ack_floor }]
+        replica.consumer_detail = [{ name: "C", cluster: present(replica.cluster), ack_floor }]
       }
     })
   )
   assert.strictEqual(findings.find(({ code }) => code === "nats.copiesDiffer")?.level, "note")
 })
 
-const leaderOfS = present(copyOn(n2((JSON.parse(recorded) as Answers).JSZ)).cluster?.leader)
+const leaderOfS = present(replicaOn(n2((JSON.parse(recorded) as Answers).JSZ)).cluster?.leader)
 const follower = leaderOfS === "n3" ? "n2" : "n3"
-/** Gives one server's copy another state than the rest. */
+/** Gives one server's replica another state than the rest. */
 const withStates = (odd: string, own: object, rest: object, config: object = {}) =>
   surveyOf(({ JSZ }) => {
     for (const report of JSZ) {
-      Object.assign(copyOn(report).config, config)
-      Object.assign(copyOn(report).state, report.server.name === odd ? own : rest)
+      Object.assign(replicaOn(report).config, config)
+      Object.assign(replicaOn(report).state, report.server.name === odd ? own : rest)
     }
   })
 
@@ -88,7 +88,7 @@ const queueAt = (first: number, own: number) => {
   return withStates(follower, stateOf(own), stateOf(first), { retention: "workqueue" })
 }
 
-it("names the leader if its copy is the short one", () => {
+it("names the leader if its replica is the short one", () => {
   const rest = { last_seq: 9, messages: 9, last_ts: old.ts }
   assert.deepStrictEqual(levelsOf(withStates(leaderOfS, { ...rest, last_seq: 0, messages: 0 }, rest)), [
     `problem nats.copiesDiffer copy ${leaderOfS}`
@@ -98,6 +98,6 @@ it("names the leader if its copy is the short one", () => {
 it.for([
   [1, [`problem nats.copiesDiffer copy ${follower}`]],
   [60, []]
-] as const)("finds a copy of a busy work queue that keeps removed messages (first then: %i)", ([then, expected]) => {
+] as const)("finds a replica of a busy work queue that keeps removed messages (first then: %i)", ([then, expected]) => {
   assert.deepStrictEqual(levelsOf(queueAt(50, 1), queueAt(60, then)), [...expected])
 })

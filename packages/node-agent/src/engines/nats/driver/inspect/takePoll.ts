@@ -1,4 +1,4 @@
-/** One look at a NATS cluster: connects to every server, and asks JetStream by way of one that has a meta leader. */
+/** One poll of a NATS cluster: connects to every server, and asks JetStream by way of one that has a meta leader. */
 import { silenceOf } from "@coterie/election"
 import { within } from "@coterie/election/driver"
 import { Duration, Effect, Fiber, Result } from "effect"
@@ -8,7 +8,7 @@ import type { Memory } from "../core/memory.ts"
 import { mayBeCutOff } from "../core/nextQuestions.ts"
 import type { Driver } from "../driver.ts"
 import { greet } from "../greeting.ts"
-import type { Contact, JetStreamAnswers, NatsLook } from "../NatsSurvey.ts"
+import type { Contact, JetStreamAnswers, NatsPoll } from "../NatsSurvey.ts"
 import { askJetStream, type Inquiry } from "./askJetStream.ts"
 import { rollCall } from "./rollCall.ts"
 
@@ -20,11 +20,11 @@ const noAnswers: JetStreamAnswers = {
   system: undefined
 }
 
-/** Never fails: what is missing is part of the look. */
-export const takeLook = Effect.fnUntraced(function* (
+/** Never fails: what is missing is part of the poll. */
+export const takePoll = Effect.fnUntraced(function* (
   { driver, left, optional }: Pick<Inquiry, "driver" | "left" | "optional">,
   memory: Memory
-): Effect.fn.Return<NatsLook> {
+): Effect.fn.Return<NatsPoll> {
   const remembered = new Map([...memory.servers].map(([name, { address }]) => [name, address]))
   const attempts = new Map<string, Fiber.Fiber<Contact>>()
   const tryAll = (addresses: ReadonlyArray<string>) =>

@@ -6,8 +6,8 @@ import { type Host, sizeOf, whyMayNotTake } from "../core/placement.ts"
 import type { JetStreamReport } from "../reports.ts"
 import { type HeldStream, planMoves } from "./core/planMoves.ts"
 
-/** Each stream's copies by `ACCOUNT/STREAM`. A stream's name has no slash. */
-const copiesIn = (reports: ReadonlyArray<JetStreamReport>) =>
+/** Each stream's replicas by `ACCOUNT/STREAM`. A stream's name has no slash. */
+const replicasIn = (reports: ReadonlyArray<JetStreamReport>) =>
   Map.groupBy(
     reports.flatMap(({ data, server }) =>
       (data.account_details ?? []).flatMap((account) =>
@@ -22,20 +22,23 @@ const copiesIn = (reports: ReadonlyArray<JetStreamReport>) =>
     ({ key }) => key
   )
 
-/** The streams of which a server has a copy. */
+/** The streams of which a server has a replica. */
 export const servedIn = (reports: ReadonlyArray<JetStreamReport>): ReadonlySet<string> =>
-  new Set(copiesIn(reports).keys())
+  new Set(replicasIn(reports).keys())
 
-/** The last sequence of each stream, which a good copy must have reached in a later survey. */
+/** The last sequence of each stream, which a good replica must have reached in a later survey. */
 export const lastSequences = (reports: ReadonlyArray<JetStreamReport>): ReadonlyMap<string, number> =>
   new Map(
-    [...copiesIn(reports)].map(([key, copies]) => [key, Math.max(...copies.map(({ stream }) => stream.state.last_seq))])
+    [...replicasIn(reports)].map(([key, replicas]) => [
+      key,
+      Math.max(...replicas.map(({ stream }) => stream.state.last_seq))
+    ])
   )
 
-/** Whether every copy has reached its mark. JetStream's own `current` flickers under writes. */
+/** Whether every replica has reached its mark. JetStream's own `current` flickers under writes. */
 export const haveReached = (reports: ReadonlyArray<JetStreamReport>, marks: ReadonlyMap<string, number>): boolean =>
-  [...copiesIn(reports)].every(([key, copies]) =>
-    copies.every(({ stream }) => stream.state.last_seq >= (marks.get(key) ?? 0))
+  [...replicasIn(reports)].every(([key, replicas]) =>
+    replicas.every(({ stream }) => stream.state.last_seq >= (marks.get(key) ?? 0))
   )
 
 /** The streams that servers still run though they are no members. */
@@ -45,7 +48,7 @@ export const leftoversIn = (
 ): MembersReading["leftovers"] =>
   reports
     .filter(({ server }) => !members.some(({ name }) => name === server.name))
-    .map((report) => ({ name: report.server.name, sets: [...copiesIn([report]).keys()].toSorted() }))
+    .map((report) => ({ name: report.server.name, sets: [...replicasIn([report]).keys()].toSorted() }))
     .filter(({ sets }) => sets.length > 0)
 
 /** The streams, the largest first: they move in this order, while the other servers still have most room. */
@@ -59,17 +62,18 @@ export const replicaSetsIn = (
   const answers = ({ name }: { readonly name: string }) => byName.get(name)?.answers === true
   const idOf = (name: string) => byName.get(name)?.id ?? name
   const running = hosts.filter(answers)
-  // A removed server may still have copies on its disk.
+  // A removed server may still have replicas on its disk.
   const listed = reports.filter(({ server }) => byName.has(server.name))
-  const found = [...copiesIn(listed)].flatMap(([name, copies]) => {
-    const leader = copies.find(({ server, stream }) => stream.cluster?.leader === server.name)
-    const source = leader ?? copies[0]
+  const found = [...replicasIn(listed)].flatMap(([name, replicas]) => {
+    const leader = replicas.find(({ server, stream }) => stream.cluster?.leader === server.name)
+    const source = leader ?? replicas[0]
     if (source === undefined) return []
     const { account, server, stream } = source
     const peers = (stream.cluster?.replicas ?? []).flatMap(({ peer }) => peer ?? [])
-    const holders = [...new Set([...copies.map((copy) => idOf(copy.server.name)), ...peers])]
-    const good = copies.filter(
-      (copy) => leader !== undefined && answers(copy.server) && copy.stream.state.last_seq >= (marks.get(name) ?? 0)
+    const holders = [...new Set([...replicas.map((replica) => idOf(replica.server.name)), ...peers])]
+    const good = replicas.filter(
+      (replica) =>
+        leader !== undefined && answers(replica.server) && replica.stream.state.last_seq >= (marks.get(name) ?? 0)
     )
     const names = members.filter(({ id }) => holders.includes(id)).map((member) => member.name)
     const held: HeldStream = { account, stream, cluster: server.cluster, holders: names }
@@ -78,7 +82,7 @@ export const replicaSetsIn = (
       name,
       copiesWanted: stream.config.num_replicas,
       holders,
-      goodHolders: good.map((copy) => idOf(copy.server.name)),
+      goodHolders: good.map((replica) => idOf(replica.server.name)),
       candidates: running
         .filter((host) => !staying.includes(host) && whyMayNotTake(host, { ...held, staying }) === undefined)
         .map((host) => idOf(host.name)),

@@ -10,9 +10,9 @@ import { perStream } from "./perStream.ts"
 
 type State = Stream["state"]
 
-const differingCopies = (asset: StreamAsset, facts: NatsFacts) => {
-  const { copies = [], leader = "", peers, stream } = asset
-  const current = copies.filter(({ server }) =>
+const differingReplicas = (asset: StreamAsset, facts: NatsFacts) => {
+  const { replicas = [], leader = "", peers, stream } = asset
+  const current = replicas.filter(({ server }) =>
     peers.some((peer) => peer.name === server.name && peer.current === true && isHeard(peer))
   )
   const certainties = current.map(({ held, server }) =>
@@ -37,37 +37,41 @@ const isAlike = (one: State, other: State): boolean =>
   one.first_seq === other.first_seq && one.last_seq === other.last_seq && one.messages === other.messages
 
 /** A difference is only `possible` if it may lie between the moments of the two answers. */
-const differenceOf = (asset: StreamAsset, copy: Held<Stream>, { later }: NatsFacts) => {
+const differenceOf = (asset: StreamAsset, replica: Held<Stream>, { later }: NatsFacts) => {
   const { stream } = asset
   const { config, state } = stream
-  const own = copy.held.state
+  const own = replica.held.state
   const isQuiet = isIdle(asset)
   const keepsMessages = !mayBeRemoving(stream, asset)
   const again = later?.ledStreams.get(asset.name)
-  if (isQuiet && endsElsewhere(state, copy)) return "certain"
-  if (startsElsewhere(stream, asset, copy) && !keepsMessages)
-    return later === undefined ? "possible" : isUnchanged([asset, again], copy, earliestStarts) ? "certain" : undefined
+  if (isQuiet && endsElsewhere(state, replica)) return "certain"
+  if (startsElsewhere(stream, asset, replica) && !keepsMessages)
+    return later === undefined
+      ? "possible"
+      : isUnchanged([asset, again], replica, earliestStarts)
+        ? "certain"
+        : undefined
   if (own.last_seq !== state.last_seq || own.messages === state.messages) return undefined
   if (!keepsMessages) return isQuiet ? "possible" : undefined
   return isQuiet ||
     config.deny_delete === true ||
-    isUnchanged([asset, again], copy, (states) => states.map(removedFrom))
+    isUnchanged([asset, again], replica, (states) => states.map(removedFrom))
     ? "certain"
     : "possible"
 }
 
 /**
- * Whether a measure of the leader's and this copy's states is the same at both looks. A deletion that was in progress
- * has changed it.
+ * Whether a measure of the leader's and this replica's states is the same at both polls. A deletion that was in
+ * progress has changed it.
  */
 const isUnchanged = (
   [first, again]: readonly [Asset, Asset | undefined],
   { server: { name } }: Held<Stream>,
   measure: (states: ReadonlyArray<State>) => ReadonlyArray<number>
 ): boolean => {
-  const measured = ({ copies = [], leader }: Asset) =>
+  const measured = ({ replicas = [], leader }: Asset) =>
     measure(
-      [leader, name].flatMap((holder) => copies.find(({ server }) => server.name === holder)?.held.state ?? [])
+      [leader, name].flatMap((holder) => replicas.find(({ server }) => server.name === holder)?.held.state ?? [])
     ).join()
   return again !== undefined && again.leader === first.leader && measured(again) === measured(first)
 }
@@ -94,7 +98,7 @@ const startsElsewhere = (stream: Stream, asset: Asset, { held, server }: Held<St
   )
 }
 
-/** Consumers and expiry remove messages from the copies at slightly different times. */
+/** Consumers and expiry remove messages from the replicas at slightly different times. */
 const mayBeRemoving = (stream: Stream, asset: Asset): boolean =>
   ((stream.config.retention ?? "limits") !== "limits" && !(isIdle(asset) && areConsumersIdle(asset))) ||
   mayBeExpiring(stream, asset)
@@ -102,20 +106,20 @@ const mayBeRemoving = (stream: Stream, asset: Asset): boolean =>
 /** `max_age` takes the oldest message first. */
 const mayBeExpiring = (
   { config: { allow_msg_ttl = false, max_age = 0 }, state }: Stream,
-  { copies = [] }: Asset
+  { replicas = [] }: Asset
 ): boolean =>
   allow_msg_ttl ||
   (max_age > 0 &&
-    copies.some(({ held }) => held.state.first_seq !== state.first_seq) &&
-    copies.some(
+    replicas.some(({ held }) => held.state.first_seq !== state.first_seq) &&
+    replicas.some(
       ({ held, server }) =>
         !(millisOf(server.time) - millisOf(held.state.first_ts) + settledMillis < max_age / 1e6) &&
         held.state.messages !== 0
     ))
 
 /** Only a consumer's leader knows when it last delivered a message or got an acknowledgement. */
-const areConsumersIdle = ({ copies = [] }: Asset): boolean =>
-  copies.every(({ held, server }) =>
+const areConsumersIdle = ({ replicas = [] }: Asset): boolean =>
+  replicas.every(({ held, server }) =>
     (held.consumer_detail ?? [])
       .flatMap(({ ack_floor, delivered }) => [ack_floor?.last_active, delivered?.last_active])
       .every((time) => time === undefined || isSettled(time, server.time))
@@ -125,7 +129,7 @@ const copiesDiffer = rule({
   code: "nats.copiesDiffer",
   level: "problem",
   impairs: "copy",
-  detect: (facts: NatsFacts) => perStream(facts, (asset) => differingCopies(asset, facts)),
+  detect: (facts: NatsFacts) => perStream(facts, (asset) => differingReplicas(asset, facts)),
   summary: ({ followers, isLeaderShort, members, names }) =>
     isLeaderShort
       ? `${subjectOf("stream", names)} shorter on the leader ${namesOf(members)} than on ${namesOf(followers)}`
@@ -148,9 +152,9 @@ const lostMessages = rule({
   level: "problem",
   impairs: "copy",
   detect: (facts: NatsFacts) =>
-    perStream(facts, ({ copies, leader = "", stream }) => {
+    perStream(facts, ({ replicas, leader = "", stream }) => {
       const members =
-        copies?.filter(({ held }) => hasLost(held.state)).map(({ server }) => server.name) ??
+        replicas?.filter(({ held }) => hasLost(held.state)).map(({ server }) => server.name) ??
         (hasLost(stream.state) ? [leader] : [])
       return members.length > 0 && { members }
     }),
@@ -164,4 +168,4 @@ const lostMessages = rule({
   }
 })
 
-export const copyRules: ReadonlyArray<Rule<NatsFacts>> = [copiesDiffer, lostMessages]
+export const replicaRules: ReadonlyArray<Rule<NatsFacts>> = [copiesDiffer, lostMessages]
