@@ -1,9 +1,8 @@
 /** Remembers decisions, hands them to readers, and logs what changed. */
 import { Effect, type LogLevel, Metric, PubSub, Stream } from "effect"
 
-import { regretMillis } from "./core/policy/regret.ts"
 import { countDecision, forgetPeer, regret } from "./localityMetrics.ts"
-import type { PlacementDecision, LocalityAction, StayReason } from "./PlacementDecision.ts"
+import type { LocalityAction, PlacementDecision, StayReason } from "./PlacementDecision.ts"
 
 /** The decisions so far, and their readers. */
 export type DecisionLog = Effect.Success<ReturnType<typeof makeDecisionLog>>
@@ -48,6 +47,19 @@ export const makeDecisionLog = Effect.fnUntraced(function* (capacity: number) {
     latest: Effect.sync((): ReadonlyMap<string, PlacementDecision> => new Map(latest))
   }
 })
+
+/**
+ * How much less an operation would cost under the best voter, in ms. It is 0 if the leader's score is unknown, which a
+ * score beyond any real distance also means.
+ */
+const regretMillis = ({
+  action,
+  leader,
+  scores
+}: Pick<PlacementDecision, "action" | "leader" | "scores">): number => {
+  const current = leader === undefined || action._tag === "Transfer" ? undefined : scores?.[leader]
+  return current === undefined || current >= 1e9 ? 0 : current - Math.min(...Object.values(scores ?? {}))
+}
 
 /** Whether a decision is worth logging: every transfer, and a stay whose reason, target or kind of failure has changed. */
 const isNews = (previous: LocalityAction | undefined, next: LocalityAction): boolean =>

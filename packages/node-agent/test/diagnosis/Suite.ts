@@ -7,7 +7,7 @@ import { Effect, Schema } from "effect"
 import { Recording } from "../../src/direct/survey/Recording.ts"
 import { okToStop } from "../../src/engines/core/okToStop.ts"
 import type { EngineKind } from "../../src/engines/EngineKind.ts"
-import { judgeRecording } from "../../src/features/check/judgeRecording.ts"
+import { judgeRecording } from "../../src/features/check/gatherCheck.ts"
 
 /** Changes the engine's `answers` of one look in place. They are plain JSON. */
 export type Edit = (answers) => unknown

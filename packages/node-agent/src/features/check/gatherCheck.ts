@@ -9,14 +9,13 @@ import { type Contact, timeLeft } from "../../direct/contact/Contact.ts"
 import type { Endpoints } from "../../direct/contact/readEndpoints.ts"
 import { tooSlow } from "../../direct/contact/tooSlow.ts"
 import { checkEngine, type CheckOptions } from "../../direct/survey/checkEngine.ts"
-import type { Judgement } from "../../direct/survey/judgePolls.ts"
+import { type Judgement, type JudgeOptions, judgePolls } from "../../direct/survey/judgePolls.ts"
 import { probeAddresses } from "../../direct/survey/probeAddresses.ts"
-import type { Recording } from "../../direct/survey/Recording.ts"
+import type { Poll, Recording } from "../../direct/survey/Recording.ts"
 import type { EngineKind } from "../../engines/EngineKind.ts"
 import type { CheckSection } from "../../engines/EngineSession.ts"
 import { isStarved, withStalls } from "../../engines/runningTime.ts"
-import { judgeRecording } from "./judgeRecording.ts"
-import { readRecording } from "./recordingFile.ts"
+import { damaged, readRecording } from "./recordingFile.ts"
 
 export interface Checked {
   readonly kind: EngineKind
@@ -84,3 +83,30 @@ export const checkFile = Effect.fnUntraced(
       (clause) => new CliFailure({ code: exitCode.usage, detail: printable(`--from: ${file} ${clause}`) })
     )
 )
+
+/** Judges the recorded answers by this release's rules. Fails with a clause that follows the name of the file. */
+export const judgeRecording = Effect.fnUntraced(function* (
+  { engine, expected, hasSystemLogin, looks, unanswered, url }: Recording,
+  kind: EngineKind,
+  options: Omit<JudgeOptions, "hasSystemLogin" | "kind" | "rearrange" | "unanswered" | "url"> = {}
+): Effect.fn.Return<Judgement, string> {
+  const diagnosis = yield* kind.diagnosis ?? Effect.undefined
+  const withReading = Effect.fnUntraced(function* (poll: Poll) {
+    if (poll.answers === undefined)
+      return (poll.reading ?? poll.nodes) === undefined
+        ? yield* Effect.fail("is damaged: one of its readings is empty")
+        : poll
+    if (diagnosis?.judge === undefined)
+      return yield* Effect.fail(`holds responses from ${engine}, whose defineEngine has no diagnosis to judge them`)
+    return { ...poll, reading: yield* Effect.mapError(diagnosis.judge(poll.answers), damaged) }
+  })
+  return judgePolls(yield* Effect.forEach(looks, withReading), {
+    ...options,
+    kind: { ...kind, title: kind.title ?? engine },
+    url,
+    hasSystemLogin,
+    expected: options.expected ?? expected,
+    unanswered,
+    rearrange: diagnosis?.rearrange
+  })
+})

@@ -2,9 +2,10 @@
 import { abilitiesFor, type ConsensusGroups } from "@coterie/election"
 import { type TrackedReplica, trackReplica } from "@coterie/locality"
 import { Duration, Effect, Exit, Schedule, Scope } from "effect"
+import { quantile } from "@coterie/locality/internal/core/quantile"
+import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
 
 import { groupsMax, type ReadsConfig } from "./config.ts"
-import { type LeaderDistance, makeLeaderDistance } from "./leaderDistance.ts"
 
 type Engine = ConsensusGroups["Service"]
 
@@ -88,3 +89,45 @@ export const trackGroups = Effect.fnUntraced(function* (
   yield* Effect.forkScoped(Effect.repeat(follow, Schedule.spaced(listInterval)))
   return { ...view, obstacle: undefined }
 })
+
+/** The leader and the round trip to it, or why they are not known. */
+type LeaderDistance =
+  | { readonly leader: string; readonly rttMillis: number }
+  | { readonly leader?: undefined; readonly rttMillis?: undefined; readonly problem: string }
+
+/** The median of three ignores one slow answer. */
+const samplesKept = 3
+
+/** A measured distance serves all probes for this long. */
+const distanceMaxAge = Duration.seconds(1)
+
+const distanceTimeout = Duration.millis(1500)
+
+/** Returns an effect that measures the round trip to the leader on demand, at most once in `distanceMaxAge`. */
+const makeLeaderDistance = (
+  engine: Engine,
+  group: string
+): Effect.Effect<Effect.Effect<LeaderDistance>> => {
+  let latest: { readonly leader: string; readonly samples: ReadonlyArray<number> } | undefined
+  const measure = Effect.gen(function* () {
+    const { leader, self } = yield* engine.status(group)
+    if (leader === undefined) return { problem: "the group has no leader" }
+    const millis = leader === self ? 0 : Duration.toMillis(yield* engine.probe(group, leader))
+    const samples = [...(latest?.leader === leader ? latest.samples : []), millis].slice(-samplesKept)
+    latest = { leader, samples }
+    return {
+      leader,
+      rttMillis: quantile(
+        samples.toSorted((a, b) => a - b),
+        0.5
+      )
+    }
+  }).pipe(
+    Effect.catch(({ reason }) => Effect.succeed({ problem: reason.message })),
+    Effect.timeoutOrElse({
+      duration: distanceTimeout,
+      orElse: () => Effect.succeed({ problem: `no answer from the leader within ${Duration.toMillis(distanceTimeout)} ms` })
+    })
+  )
+  return Effect.map(makeSteadyCache<LeaderDistance, never, never>(measure, distanceMaxAge), ({ get }) => get)
+}

@@ -2,25 +2,20 @@
  * The engine's groups as placement gets them. It decides only about those that are this agent's, and its transfers go
  * through the executor.
  */
-import {
-  ConsensusError,
-  ConsensusGroups,
-  type EngineAbilities,
-  type GroupStatus,
-  NotEligible,
-  type StepDown,
-  type TransferOutcome
-} from "@coterie/election"
+import { ConsensusError, ConsensusGroups, type EngineAbilities, type GroupStatus, NotEligible, type StepDown, type TransferOutcome } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
 import { type Duration, Effect, Function, Schedule } from "effect"
+import type { Decided } from "@coterie/rebalancer"
 
 import { EngineHealth } from "../../../engines/EngineHealth.ts"
-import type { HandOverFailed } from "../../../engines/HandOver.ts"
 import { decidesHere } from "../../groups/core/colocation.ts"
 import { checkReading, executor } from "../../groups/executor.ts"
 import { endingOf } from "../../groups/transfer/recentTransfers.ts"
 import { makeDataReading } from "./dataReading.ts"
-import { makeTransferCause } from "./transferCause.ts"
+import { Health } from "../../../Health.ts"
+import { pinnedReplica } from "../../drain/core/pins.ts"
+import { Overrides } from "../../drain/Overrides.ts"
+import type { LeaderCause } from "../../groups/history/LeaderChange.ts"
 
 /** No replica has this id. */
 const nowhere = ""
@@ -34,7 +29,7 @@ const passOverMillis = 120_000
  */
 const whileUnknown = { schedule: Schedule.spaced("500 millis"), times: 8 }
 
-const notEligible = (group: string, to: string | undefined, { detail }: HandOverFailed) =>
+const notEligible = (group: string, to: string | undefined, { detail }: { readonly detail: string }) =>
   new ConsensusError({
     group,
     operation: "transfer",
@@ -128,3 +123,36 @@ export const placedGroups = Effect.fnUntraced(function* (
     })
   }
 })
+
+/**
+ * Says why this agent hands a group over by itself, and fails if operators do not allow that now. The node is draining,
+ * the group returns to its pin, or the place is better. Only a drain goes on without the agents' leader: this node's
+ * copy of the overrides is empty after a restart, and does not show whose turn it is.
+ */
+export const makeTransferCause = Effect.gen(function* () {
+  const health = yield* Health
+  const { current, decisions } = yield* Overrides
+  return Effect.fnUntraced(function* (
+    group: string,
+    to: string | undefined
+  ): Effect.fn.Return<LeaderCause, ConsensusError> {
+    if ((yield* health.drainState)._tag !== "Serving") return { kind: "drain" }
+    const known = yield* current
+    const detail = yield* Effect.match(decisions?.read ?? current, {
+      onSuccess: (stored) => objectionTo(group, known, stored),
+      onFailure: ({ detail }) => `the drains, pauses and restarts are not known: ${detail}`
+    })
+    if (detail !== undefined) return yield* notEligible(group, to, { detail })
+    const isPinned = to !== undefined && pinnedReplica(known.pins, group) === to
+    return isPinned ? { kind: "pin", reason: `an operator pinned it to ${to}` } : { kind: "locality" }
+  })
+})
+
+/** What the leader has stored against a move that was planned with the `known` overrides. */
+const objectionTo = (group: string, known: Decided, stored: Decided): string | undefined => {
+  if (stored.paused !== null) return "operators paused the agents"
+  const hasMissed =
+    stored.drained.some((node) => !known.drained.includes(node)) ||
+    pinnedReplica(stored.pins, group) !== pinnedReplica(known.pins, group)
+  return hasMissed ? "the move was planned before this agent heard of a drain or a pin" : undefined
+}

@@ -1,7 +1,7 @@
 /** Combines the nodes' reports, and the last reading where there is one, into the status of each group. */
 import { type HostedReplica, nodeOfReplica, type ReplicaIntent } from "@coterie/rebalancer/replicas"
 
-import { areSame } from "../../model/core/identity.ts"
+import { areSame, latestOf } from "../../model/core/identity.ts"
 import { classifyReplica } from "../../model/core/lifecycle/classifyReplica.ts"
 import { isOnProbation } from "../../model/core/lifecycle/codec.ts"
 import { mayDelete } from "../../model/core/lifecycle/mayDelete.ts"
@@ -10,18 +10,12 @@ import { type CoordinatedState, isKept, type ReportedReplica } from "../../model
 import type { LocalView } from "../../model/nodeCalls.ts"
 import type { GroupSpec } from "../../model/RegistryEntry.ts"
 import type { Overview, ReplicaHealth } from "../../model/responses.ts"
-import {
-  type ClusterState,
-  type GroupReport,
-  groupThatLists,
-  healthIn,
-  nodeOfMember,
-  type NodeStatus,
-  responds
-} from "./ClusterState.ts"
+import { type ClusterState, type GroupReport, groupThatLists, healthIn, mayExist, nodeOfMember, type NodeStatus, responds } from "./ClusterState.ts"
 import type { GroupProgress } from "./GroupProgress.ts"
 import { hasHostFault } from "./hostFaults.ts"
-import { type Identified, identify } from "./identify.ts"
+import { conflictOf, foreignIdOf } from "../../model/core/lifecycle/conflicts.ts"
+import type { Reason } from "../../model/core/lifecycle/Reason.ts"
+import type { GroupIdentity } from "../../model/records.ts"
 
 export interface MemberStatus {
   readonly name: string
@@ -141,6 +135,48 @@ const combine = (group: string, groupReports: ReadonlyArray<GroupReport>, cluste
   const status = { group, wanted, progress, ...stored, ...derived, ...identified }
   return { ...status, isSettled: isSettled(status, reported, nodes) }
 }
+
+interface Identified {
+  /**
+   * Undefined until the first reading, and after every replica that had it is gone. `latestIdentity` is then still the
+   * last one.
+   */
+  readonly identity: GroupIdentity | undefined
+  readonly latestIdentity: GroupIdentity | undefined
+  /** The replicas that contradict the group. They are quarantined, and such a member counts as not responding. */
+  readonly conflicts: ReadonlyMap<string, Reason>
+}
+
+/** Finds a group's current identity among the nodes' records, and the replicas that contradict it. */
+const identify = (
+  group: string,
+  { records, replicas }: Pick<GroupReport, "records" | "replicas">,
+  cluster: ClusterState
+): Identified => {
+  const { ends } = cluster
+  const registered = cluster.entries?.get(group)?.group
+  const own = replicas.filter((replica) => foreignIdOf(replica, { ends, registered }) === undefined)
+  // The registry names the id, so the chain of any other id is ignored, however recent it is.
+  const foreign = new Set([...chainsOf(replicas), ...(registered?.earlier?.ids ?? [])])
+  for (const id of [registered?.id, ...chainsOf(own)]) foreign.delete(id)
+  const known = [cluster.identities.get(group), ...records.map((record) => record.identity)]
+  const best = latestOf(known.filter((one) => !foreign.has(one?.id)))
+  // No node goes back to an earlier chain. If a failed recovery of an earlier release has spread a later chain, the
+  // group has no identity until a new chain supersedes both.
+  const accepted = latestOf([best, known[0], ...own.map(({ record }) => record?.identity)])
+  const latest = accepted === best ? best : undefined
+  // A host may delete a group and create it again between two polls.
+  const identity = latest?.voters.some((name) => mayExist(group, name, cluster)) === true ? latest : undefined
+  const conflicts = new Map<string, Reason>()
+  for (const replica of replicas) {
+    const conflict = conflictOf(replica, { ends, identity, own, registered })
+    if (conflict !== undefined) conflicts.set(replica.name, conflict)
+  }
+  return { identity, latestIdentity: latestOf(known), conflicts }
+}
+
+const chainsOf = (replicas: ReadonlyArray<ReportedReplica>) =>
+  replicas.flatMap(({ record, spec }) => [spec?.id, record?.joined?.id])
 
 /**
  * A discarded voter may still be needed for the majority. If n2 is discarded and n3 then dies, n1 alone could neither

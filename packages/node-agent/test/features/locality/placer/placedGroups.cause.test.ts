@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { Context, Effect } from "effect"
 
 import { Overrides } from "../../../../src/features/drain/Overrides.ts"
-import { makeTransferCause } from "../../../../src/features/locality/placer/transferCause.ts"
+import { makeTransferCause } from "../../../../src/features/locality/placer/placedGroups.ts"
 import { Health } from "../../../../src/Health.ts"
 
 /** The cause of a handover, or why it must not begin, at an agent whose copy of the overrides is still empty. */
