@@ -5,7 +5,7 @@ import { TestClock } from "effect/testing"
 import { type HeardReport, LeaderLocality, ProbeFailed } from "../src/index.ts"
 import { agent, evenChance } from "./support/agent.ts"
 
-/** An agent beside n1, and when it probed `far`, in seconds; n2 is silent. */
+/** An agent beside n1, and when it probed `far`, in seconds; n2 does not respond. */
 const watched = (chance = evenChance) => {
   const atSeconds: Array<number> = []
   const layer = agent({
@@ -59,7 +59,7 @@ describe("LeaderLocality: how often it probes", () => {
     }).pipe(Effect.provide(layer))
   })
 
-  it.effect("each machine once in a pass, and a silent replica does not speak for its neighbours", () => {
+  it.effect("each machine once in a pass, and an unreachable replica does not speak for its neighbours", () => {
     const probed: Array<string> = []
     const groups = Array.from({ length: 20 }, (_, n) => [`g${n}`, { leader: "n1", voters: ["n1", `a${n}`, `b${n}`] }])
     const measure = ({ address, id }) =>
@@ -111,7 +111,7 @@ describe("LeaderLocality: how often it probes", () => {
     }).pipe(Effect.provide(layer))
   })
 
-  it.effect("a silent link every five seconds, while another agent asks for it and until it is measured", () => {
+  it.effect("an unresponsive link every five seconds, while another agent asks for it and until it is measured", () => {
     const heard: Array<HeardReport> = []
     let answers = false
     const atSeconds: Array<number> = []

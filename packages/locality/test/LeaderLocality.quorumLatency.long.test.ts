@@ -319,7 +319,7 @@ describe("LeaderLocality with quorumLatency: agents that share their rows", () =
     )
   )
 
-  it.effect("impatient options make it move at the first look that knows enough", () =>
+  it.effect("options without waits make it move at the first evaluation that knows enough", () =>
     inWorld(
       Effect.gen(function* () {
         yield* startFleet(five, {

@@ -168,7 +168,7 @@ describe("LeaderLocality: every reason to stay", () => {
   )
 })
 
-describe("LeaderLocality: engines in trouble", () => {
+describe("LeaderLocality: failing engines", () => {
   it.effect("an engine that is down is a reason and is counted", () =>
     Effect.gen(function* () {
       yield* (yield* InMemoryGroups).kill("far")

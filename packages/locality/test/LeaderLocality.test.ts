@@ -14,7 +14,7 @@ const recentCount = Effect.map(
 )
 
 describe("LeaderLocality: the loop", () => {
-  it.effect("the first look comes after a second, then one each interval", () =>
+  it.effect("the first pass comes after a second, then one each interval", () =>
     Effect.gen(function* () {
       yield* TestClock.adjust("999 millis")
       assert.strictEqual(yield* recentCount, 0)
@@ -60,7 +60,7 @@ describe("LeaderLocality: the loop", () => {
 
   it.effect("passes never overlap: a slow pass drops ticks and the beat stays", () =>
     Effect.gen(function* () {
-      // The first look runs from 1 s to 251 s, over the ticks at 90 s and 180 s.
+      // The first pass runs from 1 s to 251 s, over the ticks at 90 s and 180 s.
       yield* TestClock.adjust("250 seconds")
       assert.strictEqual(yield* recentCount, 0)
       yield* TestClock.adjust("1 seconds")

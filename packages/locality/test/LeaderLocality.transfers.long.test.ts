@@ -106,7 +106,7 @@ describe("the price of a transfer", () => {
     )
   )
 
-  it.effect("with more patience the same price is no obstacle", () =>
+  it.effect("with a longer payback time the same price is no obstacle", () =>
     inWorld(
       Effect.gen(function* () {
         const groups = yield* InMemoryGroups

@@ -113,40 +113,42 @@ describe.each(engines)("openReads on $gate.name", ({ client, engine, gate }) => 
 })
 
 describe.each(engines.slice(0, 2))("with a voter, openReads on $engine", ({ client, engine, gate }) => {
-  it.live.skipIf(!gate.available)("goes on reading when the node nearby is silent or dead, or the voter is dead", () =>
-    Effect.gen(function* () {
-      const [voter, , near] = yield* startThree(engine, gate.program)
-      const reads = yield* scopedReads({
-        store: `${engine}:${near.url}`,
-        voter: voter.url,
-        timeout: "60 seconds"
-      })
-      yield* Effect.promise(() => client.write(voter.url, "1").then(() => untilLocal(reads)))
-      yield* near.pause
-      yield* Effect.promise(async () => {
-        // The node may have led.
-        await until(() => reads.run("strong", client.read).then(Boolean, () => false))
-        assert.include(await reads.run("bounded_staleness:600", client.read), {
-          value: "1",
-          servedBy: "leader"
+  it.live.skipIf(!gate.available)(
+    "goes on reading when the node nearby is unresponsive or dead, or the voter is dead",
+    () =>
+      Effect.gen(function* () {
+        const [voter, , near] = yield* startThree(engine, gate.program)
+        const reads = yield* scopedReads({
+          store: `${engine}:${near.url}`,
+          voter: voter.url,
+          timeout: "60 seconds"
         })
-      }).pipe(Effect.ensuring(near.resume))
-      yield* Effect.promise(() => untilLocal(reads))
-      // It hands leadership over first, if it leads.
-      yield* near.stop
-      const answer = yield* Effect.promise(() => reads.run("bounded_staleness:60", client.read))
-      assert.include(answer, { value: "1", servedBy: "leader" })
+        yield* Effect.promise(() => client.write(voter.url, "1").then(() => untilLocal(reads)))
+        yield* near.pause
+        yield* Effect.promise(async () => {
+          // The node may have led.
+          await until(() => reads.run("strong", client.read).then(Boolean, () => false))
+          assert.include(await reads.run("bounded_staleness:600", client.read), {
+            value: "1",
+            servedBy: "leader"
+          })
+        }).pipe(Effect.ensuring(near.resume))
+        yield* Effect.promise(() => untilLocal(reads))
+        // It hands leadership over first, if it leads.
+        yield* near.stop
+        const answer = yield* Effect.promise(() => reads.run("bounded_staleness:60", client.read))
+        assert.include(answer, { value: "1", servedBy: "leader" })
 
-      // The stopped node is the voter of these reads.
-      const swapped = yield* scopedReads({ store: `${engine}:${voter.url}`, voter: near.url, timeout: "60 seconds" })
-      const cache = swapped.cache({ level: "bounded_staleness:60", load: (_, target) => client.read(target) })
-      yield* Effect.promise(async () => {
-        await until(() => swapped.run("strong", client.read).then(Boolean, () => false))
-        await untilLocal(swapped)
-        cache.invalidate("k")
-        assert.strictEqual(await cache.get("k"), "1")
+        // The stopped node is the voter of these reads.
+        const swapped = yield* scopedReads({ store: `${engine}:${voter.url}`, voter: near.url, timeout: "60 seconds" })
+        const cache = swapped.cache({ level: "bounded_staleness:60", load: (_, target) => client.read(target) })
+        yield* Effect.promise(async () => {
+          await until(() => swapped.run("strong", client.read).then(Boolean, () => false))
+          await untilLocal(swapped)
+          cache.invalidate("k")
+          assert.strictEqual(await cache.get("k"), "1")
+        })
       })
-    })
   )
 })
 

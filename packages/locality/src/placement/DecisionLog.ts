@@ -52,11 +52,7 @@ export const makeDecisionLog = Effect.fnUntraced(function* (capacity: number) {
  * How much less an operation would cost under the best voter, in ms. It is 0 if the leader's score is unknown, which a
  * score beyond any real distance also means.
  */
-const regretMillis = ({
-  action,
-  leader,
-  scores
-}: Pick<PlacementDecision, "action" | "leader" | "scores">): number => {
+const regretMillis = ({ action, leader, scores }: Pick<PlacementDecision, "action" | "leader" | "scores">): number => {
   const current = leader === undefined || action._tag === "Transfer" ? undefined : scores?.[leader]
   return current === undefined || current >= 1e9 ? 0 : current - Math.min(...Object.values(scores ?? {}))
 }

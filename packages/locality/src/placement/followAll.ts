@@ -2,7 +2,7 @@
 import { Effect, FiberSet } from "effect"
 
 /** An engine that responds from memory never makes a fiber wait, so a chain of requests yields after this many. */
-const requestsPerTurn = 16
+const requestsPerYield = 16
 
 /**
  * Runs `handle` for these requests and for all that it returns, concurrently, and ends when none is left.
@@ -17,7 +17,7 @@ export const followAll = Effect.fnUntraced(function* <Request>(
   const fibers = yield* FiberSet.make<void, never>()
   const follow = (request: Request, depth: number): Effect.Effect<void> =>
     Effect.flatMap(handle(request), (next) =>
-      depth % requestsPerTurn === 0
+      depth % requestsPerYield === 0
         ? Effect.flatMap(Effect.yieldNow, () => fanOut(next, depth + 1))
         : fanOut(next, depth + 1)
     )

@@ -36,7 +36,7 @@ export const explain = (
 }
 
 /** After this many groups, a plan lets the rest of the process run. */
-const plansPerTurn = 100
+const plansPerYield = 100
 
 /** Plans all groups that are led here, sorted by name. Under `nearestPeer`, which measures too little, there are none. */
 export const plan = Effect.fnUntraced(function* (
@@ -64,7 +64,7 @@ export const plan = Effect.fnUntraced(function* (
     if (view === undefined || reading === undefined || weigh === undefined) continue
     const policy = { decide, weigh, limits: policyLimits(limits, reading.abilities) }
     plans.push({ group, ...planGroup(view, assumptions, policy) })
-    if (plans.length % plansPerTurn === 0) yield* Effect.yieldNow
+    if (plans.length % plansPerYield === 0) yield* Effect.yieldNow
   }
   return plans.toSorted((a, b) => (a.group < b.group ? -1 : 1))
 })

@@ -57,7 +57,7 @@ export const makeInspectVoters = (
   })
 
   // The concurrent transfers of a drain take turns, so that they share one inspection, or learn that it hangs.
-  const turn = Semaphore.makeUnsafe(1)
+  const lock = Semaphore.makeUnsafe(1)
 
   return (group, isEvacuation) => {
     const goOnIfAllowed = Effect.catch((error: EngineError) =>
@@ -71,7 +71,7 @@ export const makeInspectVoters = (
     )
     return Effect.all({
       earlier: goOnIfAllowed(callEngine("inspect", transferTimeout, () => dataReading?.(group) ?? Effect.undefined)),
-      fresh: goOnIfAllowed(turn.withPermit(inspectInTime(group, isEvacuation)))
+      fresh: goOnIfAllowed(lock.withPermit(inspectInTime(group, isEvacuation)))
     })
   }
 }

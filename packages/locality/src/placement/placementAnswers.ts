@@ -127,7 +127,7 @@ const listedStatusOf = (sources: Sources, group: string) =>
 
 const read = (sources: Sources, group: string): Effect.Effect<UndatedEvent> =>
   Effect.match(listedStatusOf(sources, group), {
-    onFailure: (reason) => ({ _tag: "LookFailed", group, reason }),
+    onFailure: (reason) => ({ _tag: "EvaluationFailed", group, reason }),
     onSuccess: (status) => {
       const { capabilities, rttRows, stepDown } = abilitiesFor(sources.groups, group)
       const abilities = {
@@ -147,7 +147,7 @@ const reachabilityOf = ({ groups, options }: Sources, group: string) =>
 const reach = (sources: Sources, group: string): Effect.Effect<UndatedEvent> =>
   reachabilityOf(sources, group).pipe(
     Effect.match({
-      onFailure: (reason) => ({ _tag: "LookFailed", group, reason }),
+      onFailure: (reason) => ({ _tag: "EvaluationFailed", group, reason }),
       onSuccess: (reachability) => ({ _tag: "Reached", group, reachability })
     })
   )
@@ -196,7 +196,7 @@ const confirm = (
     yield* callEngine("transfer", sources.options.evaluationTimeout, () => sources.checkTransfer(group, target))
     const inspections = yield* sources.inspectVoters(group, isEvacuation)
     const probing = callEngine("probe", sources.options.evaluationTimeout, () => sources.groups.probe(group, target))
-    const silence = yield* Effect.match(probing, {
+    const probeError = yield* Effect.match(probing, {
       onFailure: ({ detail }) => detail,
       onSuccess: () => undefined
     })
@@ -210,7 +210,7 @@ const confirm = (
       _tag: "Confirmed",
       group,
       status,
-      silence,
+      probeError,
       reachability,
       heard,
       draining,

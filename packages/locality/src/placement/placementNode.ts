@@ -34,8 +34,8 @@ export const makePlacementNode = Effect.fnUntraced(function* (
   const exchange = yield* RowExchange
   const answer = yield* makeAnswers(options, inputs)
   const scope = yield* Effect.scope
-  const eventTurn = yield* Semaphore.make(1)
-  const passTurn = yield* Semaphore.make(1)
+  const eventLock = yield* Semaphore.make(1)
+  const passLock = yield* Semaphore.make(1)
   const rescheduled = yield* Latch.make()
   const random = yield* Random.next
   let state = startPlacement(placementLimits(options), { nowMillis: yield* monotonicMillis, random })
@@ -62,7 +62,7 @@ export const makePlacementNode = Effect.fnUntraced(function* (
         }
       }
       return questions
-    }).pipe(eventTurn.withPermits(1), Effect.uninterruptible)
+    }).pipe(eventLock.withPermits(1), Effect.uninterruptible)
 
   /**
    * Wakes the core up and waits for the pass that it makes, if it makes one; returns a decision for each group, in the
@@ -78,13 +78,13 @@ export const makePlacementNode = Effect.fnUntraced(function* (
       })
       yield* apply({ _tag: "Woke", asked, ...known })
       return [...state.groups.keys()].flatMap((group) => reports.decisions.get(group) ?? [])
-    }).pipe(Effect.tapDefect(dropPass), passTurn.withPermits(1))
+    }).pipe(Effect.tapDefect(dropPass), passLock.withPermits(1))
 
   /** Forgets a pass that died. Its answers never come, and no other pass could begin while it counts as running. */
   const dropPass = () => Effect.map(monotonicMillis, (nowMillis) => void (state = abandon(state, nowMillis)))
 
   // Read after any running pass, since the end of a pass sets the next time.
-  const nextMillis = passTurn.withPermits(1)(Effect.sync(() => wakeMillis(state)))
+  const nextMillis = passLock.withPermits(1)(Effect.sync(() => wakeMillis(state)))
   const watch = Effect.andThen(sleepUntil(nextMillis, rescheduled), wake(false))
   yield* loop.register
   const pause = Duration.min(options.interval, Duration.seconds(10))

@@ -87,12 +87,12 @@ const knownShown = 20
 const notDecided = (
   group: string,
   latest: ReadonlyMap<string, PlacementDecision>,
-  { listAgainMillis, listTrouble }: PlacementState,
+  { listAgainMillis, listError }: PlacementState,
   nowMillis: number
 ): NotDecided =>
   new NotDecided({
     group,
     known: [...latest.keys()].toSorted().slice(0, knownShown),
     ...(Number.isFinite(listAgainMillis) ? { remainingMillis: Math.max(0, listAgainMillis - nowMillis) } : {}),
-    ...(listTrouble === undefined ? {} : { detail: listTrouble })
+    ...(listError === undefined ? {} : { detail: listError })
   })

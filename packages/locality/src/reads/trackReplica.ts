@@ -45,7 +45,7 @@ export interface TrackedReplica {
   readonly silence?: {
     /** Whether the replica has left a request unanswered for 500 ms, and has answered none since. */
     readonly isSilent: () => boolean
-    /** Keeps asking the replica, and returns once it is silent. */
+    /** Keeps asking the replica, and returns once it is unresponsive. */
     readonly untilSilent: Effect.Effect<void>
   }
   /** Present with `confirmedNearby`. */
@@ -65,11 +65,11 @@ const roundsMax = 4
 /** Pause between two observations of a replica that has yet to apply a position. */
 export const pollInterval = Duration.millis(40)
 
-/** A replica is silent once it has left a request unanswered for this long. A slow read alone does not make it so. */
-const silentAfterMillis = 500
+/** A replica counts as unresponsive once a request has gone unanswered for this long. A slow read does not count. */
+const unresponsiveAfterMillis = 500
 
 /** Pause between two observations of a replica while a read waits for it. */
-const silencePoll = Duration.millis(100)
+const responsePollInterval = Duration.millis(100)
 
 /** A failure is logged when this many rounds in a row have failed, so an election is not. */
 const failuresToWarn = 6
@@ -133,9 +133,9 @@ export const trackReplica = Effect.fnUntraced(function* (
     if (observationError !== undefined) return yield* observationError
   }).pipe(roundsLoop.iteration, Effect.matchEffect({ onSuccess: failures.clear, onFailure: failures.add }))
 
-  const isSilent = () => nowMillis() - unansweredSinceMillis >= silentAfterMillis
+  const isSilent = () => nowMillis() - unansweredSinceMillis >= unresponsiveAfterMillis
   const untilSilent = Effect.gen(function* () {
-    while (!isSilent()) yield* Effect.delay(Effect.timeoutOption(refresh, silencePoll), silencePoll)
+    while (!isSilent()) yield* Effect.delay(Effect.timeoutOption(refresh, responsePollInterval), responsePollInterval)
   })
 
   const ageMillis = () => ageMillisAt(tracker.closedMillis, nowMillis())

@@ -39,7 +39,7 @@ export const rttProbeContract = ({
     })
   },
   {
-    name: "a silent replica fails with a timeout",
+    name: "an unresponsive replica fails with a timeout",
     run: Effect.gen(function* () {
       const failure = yield* failureOf(silent)
       yield* expect(failure.kind === "timeout", "kind timeout", failure.kind)
@@ -47,7 +47,7 @@ export const rttProbeContract = ({
     })
   },
   {
-    name: "a probe that waits for silence disturbs no other, and can be given up",
+    name: "a probe that waits for an unresponsive replica disturbs no other, and can be given up",
     run: Effect.gen(function* () {
       const probe = yield* RttProbe
       const waiting = yield* Effect.forkChild(Effect.exit(probe.measure(silent)))

@@ -128,7 +128,7 @@ describe("with a voter", () => {
     })
   )
 
-  it.effect("a replica that wakes still serves the reads that wait for a silent voter", () =>
+  it.effect("a replica that wakes still serves the reads that wait for an unresponsive voter", () =>
     Effect.gen(function* () {
       const { ask, world } = yield* withVoter
       yield* world.awake.close

@@ -42,7 +42,7 @@ export const evenChance = Layer.succeed(Random.Random, {
   nextIntUnsafe: () => 0
 })
 
-const silence: RowExchange = { publish: () => Effect.void, heard: Effect.succeed([]) }
+const emptyExchange: RowExchange = { publish: () => Effect.void, heard: Effect.succeed([]) }
 
 /** The agent of one node of an in-memory world, in mode `act` with one probe a round unless the test says otherwise. */
 export const agent = ({
@@ -50,7 +50,7 @@ export const agent = ({
   world = loneFarLeader,
   options = {},
   engine = () => ({}),
-  exchange = silence,
+  exchange = emptyExchange,
   inputs,
   probe,
   chance = evenChance

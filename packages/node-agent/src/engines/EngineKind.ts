@@ -15,7 +15,7 @@ import type { EngineSession } from "./EngineSession.ts"
 
 /** Why a session is opened. */
 export interface OpenOptions {
-  /** Set by `check` and `init`, which look once and then close the session: how long one request may take. */
+  /** Set by `check` and `init`, which read the engine once and then close the session: how long one request may take. */
   readonly lookTimeout?: Duration.Duration | undefined
   /** Returns the groups that the feature `replicas` has found on this node, each with the URL of its replica. */
   readonly localGroups?: (() => ReadonlyArray<{ readonly name: string; readonly url: string }>) | undefined

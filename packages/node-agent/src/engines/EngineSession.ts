@@ -67,7 +67,7 @@ export interface EngineSession {
    * Default 3 s.
    */
   readonly inspectTimeout?: Duration.Duration | undefined
-  /** The remedy for copies that share a host or a zone. */
+  /** The remedy for replicas that share a host or a zone. */
   readonly rearrange?: Rearrange | undefined
   /**
    * The URL of each node, for `check` and `init`. Default: the `clientUrls` of `groups`, or else the members'

@@ -10,7 +10,7 @@ export interface Move {
   readonly reading: EngineReading
   /** A group of that reading, which has a leader. */
   readonly group: ReplicaGroup
-  /** A member whose copy is current and can lead. An engine that chooses for itself ignores it. */
+  /** A member whose replica is current and can lead. An engine that chooses for itself ignores it. */
   readonly to: string
   /** The operator has given `--accept-unchecked`, so `check` and `run` need not refuse over what they cannot read. */
   readonly acceptsUnchecked?: boolean | undefined
@@ -40,7 +40,7 @@ export class HandOverFailed extends Data.TaggedError("HandOverFailed")<{
 /** Moves leadership without losing an acknowledged write. */
 export interface HandOver {
   /**
-   * The engine chooses the successor among the copies that can lead. A restart then moves a leader back only to the
+   * The engine chooses the successor among the replicas that can lead. A restart then moves a leader back only to the
    * best `rank`, and stops at an `unknown` outcome.
    */
   readonly choosesSuccessor?: boolean | undefined

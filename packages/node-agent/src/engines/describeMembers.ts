@@ -8,7 +8,7 @@ import { shortBytes, sizeOf } from "../core/shortBytes.ts"
 /** A column of the table, by its heading. One without any cell is left out. */
 export type MemberColumns = Readonly<Record<string, (member: EngineMember) => string | undefined>>
 
-/** Causes of silence under which something does answer at the member's address. */
+/** The cases in which something responds at the member's address, but not usefully. */
 const wrongAnswers: Readonly<Partial<Record<SilenceCause, string>>> = {
   otherCluster: "other cluster",
   login: "credentials rejected",
@@ -47,10 +47,10 @@ export const describeMembers = (
       )
 }
 
-/** The state of a copy in a table. */
+/** The state of a replica in a table. */
 export const stateOf = ({ state }: Pick<ReplicaCopy, "state">): string => (state === "cutOff" ? "cut off" : state)
 
-/** How many of the groups each member leads, and its copies by state, such as "2 current, 1 behind". */
+/** How many of the groups each member leads, and its replicas by state, such as "2 current, 1 behind". */
 export const groupCounts = (groups: ReadonlyArray<ReplicaGroup>): MemberColumns => {
   const led = Map.groupBy(groups, ({ leader }) => leader)
   // A vote has no leader.

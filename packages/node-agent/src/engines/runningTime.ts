@@ -1,6 +1,6 @@
 /**
- * Time in which this process could not look at its sockets, because it was throttled, stopped or busy. A response may
- * be waiting there, so such time must not count against an engine's timeouts.
+ * Time in which this process could not read its sockets, because it was throttled, stopped or busy. A response may be
+ * waiting there, so such time must not count against an engine's timeouts.
  */
 import { monotonicMillisOf } from "@coterie/membership"
 import { Clock, Context, Duration, Effect } from "effect"

@@ -37,11 +37,11 @@ export const answerQuestion = (question: PlacementQuestion, surroundings: Surrou
         : { _tag: "Listed", groups: [group.name] }
     case "Read":
       return status === undefined
-        ? { _tag: "LookFailed", group: group.name, reason: silent("status") }
+        ? { _tag: "EvaluationFailed", group: group.name, reason: silent("status") }
         : { _tag: "Read", reading: { status, abilities } }
     case "Reach":
       return status === undefined
-        ? { _tag: "LookFailed", group: group.name, reason: silent("reachability") }
+        ? { _tag: "EvaluationFailed", group: group.name, reason: silent("reachability") }
         : { _tag: "Reached", group: group.name, reachability: group.reachability() }
     case "ReadRtts":
       return { _tag: "EngineMeasured", group: group.name, rtts: [] }
@@ -56,8 +56,8 @@ export const answerQuestion = (question: PlacementQuestion, surroundings: Surrou
     }
     case "Confirm": {
       if (status === undefined) return { _tag: "NotConfirmed", group: group.name, reason: silent("status") }
-      const silence = group.down.has(question.target) ? "no answer" : undefined
-      return { _tag: "Confirmed", group: group.name, status, silence }
+      const probeError = group.down.has(question.target) ? "no answer" : undefined
+      return { _tag: "Confirmed", group: group.name, status, probeError }
     }
     case "Transfer": {
       const { from, target, term } = question

@@ -245,8 +245,8 @@ const agree = (first: End, second: End): { readonly millis: number; readonly asy
 }
 
 /**
- * The least that is plausible for a link whose other end is silent: what the triangle over this node's own measurements
- * leaves, less the tolerance, as routes on the internet bend the triangle.
+ * The least that is plausible for a link whose other end reports nothing: what the triangle over this node's own
+ * measurements leaves, less the tolerance, as routes on the internet bend the triangle.
  */
 const floorOf = (matrix: LatencyMatrix, a: string, b: string, freshness: Freshness): number => {
   let floor = 0

@@ -61,8 +61,8 @@ const isUsable = ({ coordinate, samples }: VivaldiNode): boolean =>
 const fitRounds = 60
 
 /**
- * Coordinates of all nodes, fitted to the measured links. Silent nodes get one too, from what others measured. The same
- * links give the same coordinates: directions come from a fixed sequence.
+ * Coordinates of all nodes, fitted to the measured links. Nodes that report nothing get one too, from what others
+ * measured. The same links give the same coordinates: directions come from a fixed sequence.
  */
 export const fitPlaces = (links: MeasuredLinks): ReadonlyArray<VivaldiNode> => {
   const random = fixedSequence()

@@ -31,7 +31,7 @@ const steadyMillis = 3_600_000
 /** Then so many ms pass between its rounds: with the jitter, no more than the 5 minutes for which a round counts. */
 const steadyPauseMillis = 250_000
 
-/** Whether more rounds, soon, would make the link count. A silent link gets no more of them than any other. */
+/** Whether more rounds, soon, would make the link count. A link that is down gets no more of them than any other. */
 export const isYoung = ({ all, answered }: LinkRounds, minRounds: number): boolean =>
   (all.at(-1)?.bestMillis === undefined ? all : answered).length < minRounds
 

@@ -1,6 +1,6 @@
+import { monotonicMillis } from "@coterie/membership"
 /** Rounds of probes over a link. */
 import { Duration, Effect } from "effect"
-import { monotonicMillis } from "@coterie/membership"
 
 import type { LocalityOptions } from "../../LocalityOptions.ts"
 import { type Round, roundOf } from "../core/linkRounds.ts"

@@ -34,7 +34,7 @@ export interface PlacementLimits extends MatrixPolicyLimits {
   readonly failureFreezeMillis: number
   /** How soon a transfer must win back what it cost. */
   readonly paybackMillis: number
-  /** Groups that are looked at at a time. */
+  /** How many groups are evaluated at a time. */
   readonly groupsAtOnce: number
 }
 
@@ -43,7 +43,7 @@ export interface GroupState {
   /** The newest one; undefined before the first. */
   readonly reading: Reading | undefined
   readonly guards: GuardState
-  /** What the last look saw; undefined where this node does not lead. */
+  /** What the last evaluation saw; undefined where this node does not lead. */
   readonly view: QuorumView | undefined
   /** The voters that evaluations leave out for now, because the last inspection has ruled them out. */
   readonly passedOver?: { readonly voters: UnfitVoters; readonly untilMillis: number } | undefined
@@ -52,10 +52,10 @@ export interface GroupState {
   /** When the newest decision was made, by which rule, and since when that rule holds. */
   readonly decided: { readonly atMillis: number; readonly rule: string; readonly sinceMillis: number } | undefined
   /**
-   * When the group is looked at again if the next pass comes later; Infinity for with the next pass. Only the start of
-   * an evaluation resets it. Everything else can only bring it forward.
+   * When the group is next evaluated, unless a pass comes first; Infinity to wait for the next pass. Only the start of
+   * an evaluation resets this time. Everything else can only bring it forward.
    */
-  readonly lookAgainMillis: number
+  readonly evaluateAgainMillis: number
 }
 
 /** A group that nothing is known about yet. */
@@ -65,14 +65,14 @@ export const unknownGroup: GroupState = {
   view: undefined,
   lacking: [],
   decided: undefined,
-  lookAgainMillis: Number.POSITIVE_INFINITY
+  evaluateAgainMillis: Number.POSITIVE_INFINITY
 }
 
-/** What a decision is reported with. */
-export type Sight = Pick<PlacementDecision, "self" | "leader" | "term" | "row" | "scores">
+/** What was observed of a group, which is reported with the decision. */
+export type Observation = Pick<PlacementDecision, "self" | "leader" | "term" | "row" | "scores">
 
-/** A look at one group that is in progress. */
-export interface Look {
+/** An evaluation of one group that is in progress. */
+export interface Evaluation {
   readonly reachability: Reachability
   /** Questions that must be answered before the decision, by their keys. */
   readonly awaiting: ReadonlySet<string>
@@ -85,11 +85,11 @@ export interface Wish {
   readonly reachability?: Reachability
   /** The voters that the inspections for this transfer have ruled out. */
   readonly unfit?: UnfitVoters
-  readonly sight: Sight
+  readonly observation: Observation
   readonly verdict: Extract<QuorumVerdict, { readonly _tag: "Transfer" }>
 }
 
-/** Looks at some groups or all, and then the transfers that follow from them. */
+/** Evaluations of some or all groups, and then the transfers that follow from them. */
 export interface Pass {
   readonly startedMillis: number
   /** Neither due nor asked for: something may have come that a group waits for. */
@@ -98,9 +98,9 @@ export interface Pass {
   readonly isListing: boolean
   /** The engine's groups, in its order; undefined when it told none, or was not asked. */
   readonly listed: ReadonlyArray<string> | undefined
-  /** Groups that were not looked at yet, in the engine's order. */
+  /** Groups that have not been evaluated yet, in the engine's order. */
   readonly waiting: List<string>
-  readonly looks: ReadonlyMap<string, Look>
+  readonly evaluations: ReadonlyMap<string, Evaluation>
   /** Questions that were asked in this pass: groups on the same nodes share the answers. */
   readonly asked: ReadonlyMap<string, true>
   /**
@@ -151,8 +151,8 @@ export interface PlacementState {
   readonly startedMillis: number
   /** When the engine is asked for its groups while it has told none; Infinity once it did. */
   readonly listAgainMillis: number
-  /** Why the engine told no groups when it was asked last. */
-  readonly listTrouble: string | undefined
+  /** Why the last request for the list of groups failed. */
+  readonly listError: string | undefined
   /** When links are next considered for a probe. */
   readonly probeAgainMillis: number
 }
@@ -179,9 +179,9 @@ export type PlacementEvent =
       readonly group: string
       readonly reachability: Reachability
     }
-  /** The engine could not be read for a look at the group. */
+  /** The engine could not be read for an evaluation of the group. */
   | {
-      readonly _tag: "LookFailed"
+      readonly _tag: "EvaluationFailed"
       readonly nowMillis: number
       readonly group: string
       readonly reason: EngineError
@@ -194,16 +194,16 @@ export type PlacementEvent =
       readonly group: string
       readonly rtts: ReadonlyArray<Link & { readonly millis: number }>
     }
-  /** Who leads now, and what was heard instead of an answer from the target's process, if there was none. */
+  /** Who leads now, and the error of the probe if the target did not respond. */
   | {
       readonly _tag: "Confirmed"
       readonly nowMillis: number
       readonly group: string
       readonly status: GroupStatus
-      readonly silence: string | undefined
+      readonly probeError: string | undefined
       /** The voters that may not lead now; default: none. */
       readonly unfit?: UnfitVoters
-      /** Which replicas answer now; default: those that did at the look. */
+      /** Which replicas answer now; default: those that did during the evaluation. */
       readonly reachability?: Reachability
       /** The newest report of each other agent; default: those of the start of the pass. */
       readonly heard?: ReadonlyArray<HeardReport>
@@ -241,9 +241,9 @@ export type EngineError = Extract<StayReason, { readonly _tag: "engineError" }>
 export type PlacementQuestion =
   /** Answered by `Listed` or `NotListed`. */
   | { readonly _tag: "List" }
-  /** Answered by `Read` or `LookFailed`. */
+  /** Answered by `Read` or `EvaluationFailed`. */
   | { readonly _tag: "Read"; readonly group: string }
-  /** Answered by `Reached` or `LookFailed`. */
+  /** Answered by `Reached` or `EvaluationFailed`. */
   | { readonly _tag: "Reach"; readonly group: string }
   /** Answered by `EngineMeasured`. */
   | { readonly _tag: "ReadRtts"; readonly group: string }
@@ -301,7 +301,7 @@ export const andThen = (
   return [after, effects.length === 0 ? more : [...effects, ...more]]
 }
 
-/** The first look comes after this, in ms: agents and engines that start together are up by then. */
+/** The delay before the first pass, in ms: agents and engines that start together are up by then. */
 const firstEvaluationMillis = 1000
 
 /** An agent that starts now. */
@@ -325,7 +325,7 @@ export const startPlacement = (
   },
   startedMillis: nowMillis,
   listAgainMillis: nowMillis + jittered(Math.min(firstEvaluationMillis, limits.intervalMillis), random),
-  listTrouble: undefined,
+  listError: undefined,
   probeAgainMillis: Number.POSITIVE_INFINITY
 })
 
@@ -340,4 +340,6 @@ export const withGroup = (state: PlacementState, group: string, change: Partial<
 
 /** Has the group evaluated at this time at the latest. */
 export const dueBy = (state: PlacementState, group: string, atMillis: number): PlacementState =>
-  atMillis < groupOf(state, group).lookAgainMillis ? withGroup(state, group, { lookAgainMillis: atMillis }) : state
+  atMillis < groupOf(state, group).evaluateAgainMillis
+    ? withGroup(state, group, { evaluateAgainMillis: atMillis })
+    : state

@@ -57,8 +57,8 @@ const withAttempts = (
     // Leadership moves: another agent may have to decide now.
     // The list may be no longer than before, because a new attempt also drops those that are a day old.
     const isNew = guards.attempts.includes(attempt) && guards !== known.guards
-    const lookAgainMillis = Math.min(known.lookAgainMillis, isNew ? nowMillis : Number.POSITIVE_INFINITY)
-    if (guards !== known.guards) after = mapWith(after, attempt.group, { ...known, guards, lookAgainMillis })
+    const evaluateAgainMillis = Math.min(known.evaluateAgainMillis, isNew ? nowMillis : Number.POSITIVE_INFINITY)
+    if (guards !== known.guards) after = mapWith(after, attempt.group, { ...known, guards, evaluateAgainMillis })
   }
   return after
 }

@@ -2,7 +2,7 @@
 import { applyInput, isInput, type PlacementInput } from "./inputs.ts"
 import { nothing, type PlacementEvent, type PlacementState, type PlacementStep } from "./placementState.ts"
 import { hear, isNews } from "./reports.ts"
-import { judge, lookFailed, read, startLook } from "./schedule/evaluations.ts"
+import { judge, evaluationFailed, read, startEvaluation } from "./schedule/evaluations.ts"
 import { engineMeasured, probed, probeUrgentLinks } from "./schedule/measuring.ts"
 import { begin, end, recordGroups, recordListFailure } from "./schedule/passSchedule.ts"
 import { close, reachabilityKey } from "./schedule/pendingRequests.ts"
@@ -25,8 +25,8 @@ const react = (state: PlacementState, event: Exclude<PlacementEvent, PlacementIn
       return read(state, event.reading, event.nowMillis)
     case "Reached":
       return [reached(state, event), nothing]
-    case "LookFailed":
-      return lookFailed(state, event)
+    case "EvaluationFailed":
+      return evaluationFailed(state, event)
     case "Probed":
       return probed(state, event)
     case "EngineMeasured":
@@ -53,9 +53,10 @@ const wake = (before: PlacementState, event: Happened<"Woke">): PlacementStep =>
 export const advancePass = (state: PlacementState, nowMillis: number): PlacementStep | undefined => {
   const { pass } = state
   if (pass === undefined || pass.isListing) return undefined
-  for (const [group, { awaiting }] of pass.looks) if (awaiting.size === 0) return judge(state, group, nowMillis)
-  if (pass.waiting !== undefined && pass.looks.size < state.limits.groupsAtOnce) return startLook(state, pass)
-  if (pass.looks.size > 0) return undefined
+  for (const [group, { awaiting }] of pass.evaluations) if (awaiting.size === 0) return judge(state, group, nowMillis)
+  if (pass.waiting !== undefined && pass.evaluations.size < state.limits.groupsAtOnce)
+    return startEvaluation(state, pass)
+  if (pass.evaluations.size > 0) return undefined
   if (pass.wishes === undefined) return pass.handOvers.size === 0 ? end(state, pass, nowMillis) : undefined
   return mayBeginNext(state, pass) ? carryOutNext(state, pass, nowMillis) : undefined
 }
@@ -64,8 +65,8 @@ type Happened<Tag extends PlacementEvent["_tag"]> = Extract<PlacementEvent, { re
 
 const reached = (state: PlacementState, { group, reachability }: Happened<"Reached">): PlacementState => {
   const { pass } = state
-  const look = pass?.looks.get(group)
-  if (pass === undefined || look === undefined) return state
-  const looks = new Map(pass.looks).set(group, { ...look, reachability })
-  return close({ ...state, pass: { ...pass, looks } }, reachabilityKey(group))
+  const evaluation = pass?.evaluations.get(group)
+  if (pass === undefined || evaluation === undefined) return state
+  const evaluations = new Map(pass.evaluations).set(group, { ...evaluation, reachability })
+  return close({ ...state, pass: { ...pass, evaluations } }, reachabilityKey(group))
 }

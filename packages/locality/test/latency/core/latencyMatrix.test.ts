@@ -58,7 +58,7 @@ describe("latencyMatrix: reading a link", () => {
     const apart = claim(claim(emptyMatrix, "a", { b: estimate(100) }), "b", { a: estimate(150) })
     assert.deepInclude(readLink(apart, "a", "b", fresh), { millis: 150, asymmetric: true })
   })
-  it("one silent agent costs nothing: its links are known from the other ends", () => {
+  it("one agent that reports nothing costs nothing: its links are known from the other ends", () => {
     const heard = claim(claim(emptyMatrix, "a", { silent: estimate(30) }), "b", { silent: estimate(40) })
     assert.strictEqual(millisOf(heard, "silent", "a"), 30)
     assert.strictEqual(millisOf(heard, "silent", "b"), 40)
@@ -93,7 +93,7 @@ describe("latencyMatrix: one liar", () => {
     const own = measure(emptyMatrix, "me", "liar", 100)
     assert.strictEqual(millisOf(claim(own, "liar", { me: estimate(5000) }), "me", "liar"), 125)
   })
-  it("cannot shorten a link to a silent node below what the triangle over own measurements allows", () => {
+  it("cannot shorten a link to a node that reports nothing below what the triangle over own measurements allows", () => {
     const own = measure(measure(emptyMatrix, "me", "liar", 20), "me", "silent", 220)
     assert.strictEqual(millisOf(claim(own, "liar", { silent: estimate(1) }), "liar", "silent"), 150)
   })

@@ -67,7 +67,7 @@ describe("probeSchedule", () => {
     assert.isDefined(probed(until, (at) => (at === until ? 20.9 : 20)).steadySinceMillis)
   })
 
-  it("a link is young while more answers would make it count, and a silent one for as many rounds", () => {
+  it("a link is young while more answers would make it count, and an unresponsive one for as many rounds", () => {
     assert.isTrue(isYoung(rounds(20, 20), 3))
     assert.isFalse(isYoung(rounds(20, 20, 20), 3))
     assert.isTrue(isYoung(rounds(undefined, undefined), 3))

@@ -64,7 +64,7 @@ describe("HeartbeatRowExchange", () => {
     }).pipe(Effect.scoped, Effect.provide(registry))
   )
 
-  it.effect("a peer that looks only every 90 s learns of all attempts of a busy agent", () =>
+  it.effect("a peer that polls only every 90 s learns of all attempts of a busy agent", () =>
     Effect.gen(function* () {
       const network = yield* makeMemoryNetwork
       const a = yield* start("a", network)
@@ -223,13 +223,13 @@ describe("HeartbeatRowExchange over SWIM", () => {
 
   it.effect("keeps the reports of 128 agents, those heard last", () =>
     Effect.gen(function* () {
-      let rider: HeartbeatPiggyback | undefined
+      let piggyback: HeartbeatPiggyback | undefined
       const heartbeats = Heartbeats.of({
         self: "a",
         configured: ["a"],
         intervalMillis: 1000,
         deadAfterMillis: 4000,
-        ride: (got) => Effect.sync(() => void (rider = got))
+        ride: (got) => Effect.sync(() => void (piggyback = got))
       })
       const services = yield* Layer.build(
         Layer.provide(HeartbeatRowExchange.layer, Layer.succeed(Heartbeats, heartbeats))
@@ -237,7 +237,7 @@ describe("HeartbeatRowExchange over SWIM", () => {
       const body = { draining: false, links: [], attempts: [] }
       for (let index = 0; index < 200; index++) {
         const message = { format: 1, epoch: 1, seq: 1, total: 1, part: { index: 0, body } }
-        yield* rider?.onBeat(`n${index}`, message) ?? Effect.die("nobody rides")
+        yield* piggyback?.onBeat(`n${index}`, message) ?? Effect.die("nobody rides")
       }
       const heard = yield* Context.get(services, RowExchange).heard
       assert.deepStrictEqual([heard.length, heard[0]?.agent, heard.at(-1)?.agent], [128, "n72", "n199"])

@@ -87,7 +87,7 @@ describe("TcpConnectProbe", () => {
     )
   }
 
-  it.live("a refused connection is told apart from silence", () =>
+  it.live("a refused connection is told apart from a timeout", () =>
     Effect.gen(function* () {
       const probe = yield* RttProbe
       const [port] = yield* Effect.promise(() => freePorts(1))
@@ -122,7 +122,7 @@ describe("TcpConnectProbe", () => {
     }).pipe(withoutStalls)
   )
 
-  it.effect("silence is given up after 3 s by default", () =>
+  it.effect("a probe times out after 3 s by default", () =>
     Effect.gen(function* () {
       const silent = yield* silentPort.pipe(TestClock.withLive)
       const probe = yield* RttProbe

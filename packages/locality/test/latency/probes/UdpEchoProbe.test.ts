@@ -51,7 +51,7 @@ describe.concurrent("UdpEchoProbe", () => {
     )
   }
 
-  it.live("agents with another key are silent to each other, and the forgery is counted", () =>
+  it.live("agents with another key do not respond to each other, and the forgery is counted", () =>
     Effect.gen(function* () {
       const here = yield* freeUdpPort
       const there = yield* freeUdpPort

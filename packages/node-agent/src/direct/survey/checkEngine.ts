@@ -29,8 +29,8 @@ export const checkEngine = Effect.fnUntraced(function* (
   const session = yield* openNode(contact, url)
   const hasSystemLogin = access.system === undefined ? undefined : true
   const options = { kind, url, hasSystemLogin, ...checking, rearrange: session.rearrange }
-  const looks = yield* takePolls(contact, session, options)
-  const judged = judgePolls(looks, options)
+  const polls = yield* takePolls(contact, session, options)
+  const judged = judgePolls(polls, options)
   const unanswered = yield* findUnanswered?.(judged.reading) ?? Effect.undefined
   const recording: Recording = {
     schema: recordingFormat,
@@ -41,11 +41,11 @@ export const checkEngine = Effect.fnUntraced(function* (
     hasSystemLogin,
     unanswered,
     expected: checking.expected,
-    looks
+    looks: polls
   }
   return {
     session,
     recording,
-    judgement: unanswered === undefined ? judged : judgePolls(looks, { ...options, unanswered })
+    judgement: unanswered === undefined ? judged : judgePolls(polls, { ...options, unanswered })
   }
 })

@@ -54,7 +54,7 @@ const domainLoss = ({ groups }: EngineReading, domain: FailureDomain): DomainLos
 
 /**
  * Whether this is a note that the reading shows only part of a cluster, which is too little for an "ok". A single
- * server has no copies that could fail unseen.
+ * server has no replicas that could fail unseen.
  */
 export const leavesVerdictOpen = (
   { impairs, level, problemAfterMillis }: Finding,

@@ -11,13 +11,13 @@ export type GroupState = "works" | "unread" | "noCopy" | "noQuorum" | "noPrimary
 export const groupsThat = (state: GroupState, facts: SharedFacts): ReadonlyArray<ReplicaGroup> =>
   facts.groups.filter((group) => stateOf(group, facts) === state)
 
-const stateOf = (group: ReplicaGroup, { silent }: SharedFacts): GroupState => {
+const stateOf = (group: ReplicaGroup, { unreachable }: SharedFacts): GroupState => {
   const { copies, leader, rule } = group
-  const isUnread = leader === undefined && rule === "quorum" && copies.every(({ member }) => silent.has(member))
+  const isUnread = leader === undefined && rule === "quorum" && copies.every(({ member }) => unreachable.has(member))
   if (isUnread && survives({ ...group, leader: "" }, new Set())) return "unread"
   if (copies.length > 0 && rule !== "vote" && copies.every(({ state }) => state === "down")) return "noCopy"
   if (rule === "promotion")
-    return copies.some((copy) => copy.member === leader && takesPart(group, copy)) ? "works" : "noPrimary"
+    return copies.some((replica) => replica.member === leader && takesPart(group, replica)) ? "works" : "noPrimary"
   if (copies.length > 0 && !survives(group, new Set())) return "noQuorum"
   return leader === undefined && rule === "quorum" ? "noLeader" : "works"
 }

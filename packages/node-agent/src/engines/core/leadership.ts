@@ -20,7 +20,7 @@ export const afterHandOvers = (
     if (group.rule !== "vote") return leaders.has(group) ? { ...group, leader: leaders.get(group) } : group
     return {
       ...group,
-      copies: group.copies.map((copy) => ({ ...copy, member: heirs.get(copy.member) ?? copy.member }))
+      copies: group.copies.map((replica) => ({ ...replica, member: heirs.get(replica.member) ?? replica.member }))
     }
   }
   const findingAfter = (finding: Finding): Finding => {
@@ -33,14 +33,14 @@ export const afterHandOvers = (
 
 /** The members that an engine which chooses by rank would take before this one. */
 export const preferredTo = ({ copies, leader }: ReplicaGroup, member: string): ReadonlyArray<string> => {
-  const own = copies.find((copy) => copy.member === member)?.rank ?? Infinity
+  const own = copies.find((replica) => replica.member === member)?.rank ?? Infinity
   return copies
-    .filter((copy) => copy.member !== leader && copy.canLead && copy.state !== "down")
+    .filter((replica) => replica.member !== leader && replica.canLead && replica.state !== "down")
     .flatMap(({ member: other, rank = Infinity }) => (rank < own ? [other] : []))
 }
 
-/** Whether the member has a better rank than every other copy, so that an engine which chooses by rank takes it. */
+/** Whether the member has a better rank than every other replica, so that an engine which chooses by rank takes it. */
 export const ranksFirst = ({ copies }: ReplicaGroup, member: string): boolean => {
-  const own = copies.find((copy) => copy.member === member)?.rank ?? Infinity
-  return own < Math.min(...copies.map((copy) => (copy.member === member ? Infinity : (copy.rank ?? Infinity))))
+  const own = copies.find((replica) => replica.member === member)?.rank ?? Infinity
+  return own < Math.min(...copies.map((replica) => (replica.member === member ? Infinity : (replica.rank ?? Infinity))))
 }

@@ -1,6 +1,6 @@
 /**
- * Whether members may stop now: only if everything stays available, each remaining copy is caught up and can stand in,
- * and the members can come back without harm. `check --without`, `ok-to-stop` and `restart` all ask this function.
+ * Whether members may stop now: only if everything stays available, each remaining replica is caught up and can stand
+ * in, and the members can come back without harm. `check --without`, `ok-to-stop` and `restart` all ask this function.
  *
  * A member that is down counts as a missing vote, and two members that cannot reach each other count as one. A member
  * that announces a wrong address still votes, but one that clients can reach must keep running. If a member cannot take
@@ -18,7 +18,7 @@ import { sharedFacts } from "./sharedFacts.ts"
 import {
   brokenLinks,
   emptiedReplicas,
-  impairedCopies,
+  impairedReplicas,
   laggards,
   lastAddresses,
   rejoinFaults,
@@ -83,9 +83,9 @@ export const okToStop = (
       affected.filter((group) => survives(group, gone)),
       gone
     ),
-    // Without a leader, nobody knows which copies lag.
+    // Without a leader, nobody knows which replicas lag.
     ...laggards(outages.length === 0 ? affected : affected.filter(({ leader }) => leader !== undefined), gone),
-    ...impairedCopies(reading, affected, gone),
+    ...impairedReplicas(reading, affected, gone),
     ...emptiedReplicas(led.filter((group) => survives(group, gone))),
     ...unsafeStops(reading, gone),
     ...rejoining.filter(({ level }) => level !== "note").map((finding) => asReason(finding)),

@@ -29,7 +29,7 @@ export interface SharedFacts extends RemedyOptions {
   /** The groups that can be judged: none while all that is known comes from a minority. */
   readonly groups: ReadonlyArray<ReplicaGroup>
   /** The members that give no answer, unless the fault is on the way from here. */
-  readonly silent: ReadonlySet<string>
+  readonly unreachable: ReadonlySet<string>
   /** The members that have no connection to some other member. */
   readonly unlinked: ReadonlySet<string>
   /**
@@ -52,7 +52,7 @@ export const sharedFacts = (
     ...options,
     reading,
     groups: isPartialView({ ...reading, findings: shown }) ? [] : groups,
-    silent: new Set(
+    unreachable: new Set(
       members.flatMap(({ isOutOfReach, name, silence }) =>
         silence === undefined || isOutOfReach === true ? [] : [name]
       )

@@ -13,10 +13,10 @@ export const stoppages = (
   gone: ReadonlySet<string>
 ): ReadonlyArray<string> => {
   const byOutcome = Map.groupBy(groups, (group) => {
-    const copies = group.copies.map((copy) => (copy.state === "down" ? copy : asCurrent(copy)))
+    const copies = group.copies.map((replica) => (replica.state === "down" ? replica : asCurrent(replica)))
     if (!survives({ ...group, copies }, gone)) return "would stop"
     if (group.rule === "promotion") return "may stop, or lose writes"
-    // A copy that is cut off from this leader may follow the next one.
+    // A replica that is cut off from this leader may follow the next one.
     return gone.has(group.leader ?? "") ? "may stop" : "would stop"
   })
   return [...byOutcome].map(([outcome, same]) => `${groupNames(same)} ${outcome}${whyStopped(reading, same, gone)}`)
@@ -64,7 +64,7 @@ export const brokenLinks = (
     })
 
 /**
- * The copies on which the group depends. It does not depend on a replica that can never lead, unless writes need that
+ * The replicas on which the group depends. It does not depend on a replica that can never lead, unless writes need that
  * replica, or the group has no other way to replace its primary than an operator who promotes it.
  */
 const standIns = ({ copies, copiesMin = 1, leader, rule }: ReplicaGroup): ReadonlyArray<ReplicaCopy> => {
@@ -73,10 +73,10 @@ const standIns = ({ copies, copiesMin = 1, leader, rule }: ReplicaGroup): Readon
 }
 
 /**
- * An impaired copy is no substitute for a sound one, and may come to lead. It may stop itself, to be replaced, while a
- * sound copy remains.
+ * An impaired replica is no substitute for a sound one, and may come to lead. It may stop itself, to be replaced, while
+ * a sound replica remains.
  */
-export const impairedCopies = (
+export const impairedReplicas = (
   { findings }: EngineReading,
   groups: ReadonlyArray<ReplicaGroup>,
   gone: ReadonlySet<string>
@@ -106,7 +106,7 @@ const whyStopped = (reading: EngineReading, groups: ReadonlyArray<ReplicaGroup>,
     )
   if (down.length > 0) return `, because ${absence(reading, down)}`
   const needed = Math.min(...groups.map(({ copiesMin = 1 }) => copiesMin))
-  const isChained = groups.some((group) => group.copies.some((copy) => !isDirect(group, copy)))
+  const isChained = groups.some((group) => group.copies.some((replica) => !isDirect(group, replica)))
   if (needed > 1)
     return `, because the engine is set to refuse writes with fewer than ${needed} copies${isChained ? ", and the replica of a replica does not count" : ""}`
   if (groups.some((group) => survives({ ...group, copies: group.copies.map(asCurrent) }, gone))) return ""
@@ -118,11 +118,11 @@ const whyStopped = (reading: EngineReading, groups: ReadonlyArray<ReplicaGroup>,
   return groups.every(({ rule }) => rule !== "promotion") ? ", because no majority would remain" : ""
 }
 
-const asCurrent = (copy: ReplicaCopy): ReplicaCopy => ({ ...copy, state: "current" })
+const asCurrent = (replica: ReplicaCopy): ReplicaCopy => ({ ...replica, state: "current" })
 
 type Complaints = Readonly<Partial<Record<ReplicaCopy["state"], (member: string, groups: string) => string>>>
 
-/** A copy that is down does not remain; `lossOf` has counted without it. */
+/** A replica that is down does not remain; `lossOf` has counted without it. */
 const complaints: Complaints = {
   behind: (member, groups) => `${member} has not caught up with ${groups}`,
   cutOff: (member, groups) => `${member} does not follow the leader of ${groups}`,
@@ -136,7 +136,7 @@ const voteComplaints: Complaints = {
   unknown: (member, groups) => `it could not be checked whether ${member} takes part in ${groups}`
 }
 
-/** The remaining copies that are not caught up. */
+/** The remaining replicas that are not caught up. */
 export const laggards = (groups: ReadonlyArray<ReplicaGroup>, gone: ReadonlySet<string>): ReadonlyArray<string> => {
   const found = groups.flatMap((group) =>
     standIns(group)

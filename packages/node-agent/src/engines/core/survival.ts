@@ -8,7 +8,7 @@ import { advertisedHost } from "./hosts.ts"
 export interface Loss {
   /** The groups that would not work, including those of `lost`. */
   readonly stopped: ReadonlyArray<ReplicaGroup>
-  /** The groups that have no copy on any other member. */
+  /** The groups that have no replica on any other member. */
   readonly lost: ReadonlyArray<ReplicaGroup>
 }
 
@@ -31,23 +31,23 @@ export const isPartialView = ({ findings, members }: EngineReading): boolean =>
       members.filter(({ name, silence }) => silence === undefined && finding.members.includes(name)).length <= 1
   )
 
-/** The copies that vote, or that may be promoted. */
-export const votersOf = <Copy extends ReplicaCopy>({
+/** The replicas that vote, or that may be promoted. */
+export const votersOf = <Replica extends ReplicaCopy>({
   copies
 }: {
-  readonly copies: ReadonlyArray<Copy>
-}): ReadonlyArray<Copy> => copies.filter(({ canLead }) => canLead)
+  readonly copies: ReadonlyArray<Replica>
+}): ReadonlyArray<Replica> => copies.filter(({ canLead }) => canLead)
 
 /**
- * Whether a copy counts towards a quorum. A copy of unknown state counts while the group has a leader, which proves a
- * majority.
+ * Whether a replica counts towards a quorum. A replica of unknown state counts while the group has a leader, which
+ * proves a majority.
  */
 export const takesPart = ({ leader, rule }: ReplicaGroup, { state }: ReplicaCopy): boolean =>
   state === "unknown" ? leader !== undefined || rule === "vote" : state === "current" || state === "behind"
 
 /** The voters that don't count towards the quorum. */
 export const absentVoters = (group: ReplicaGroup): ReadonlyArray<string> =>
-  votersOf(group).flatMap((copy) => (takesPart(group, copy) ? [] : copy.member))
+  votersOf(group).flatMap((replica) => (takesPart(group, replica) ? [] : replica.member))
 
 /** How many voters take part, and how many a quorum needs. */
 export const countVoters = (group: ReplicaGroup) => {
@@ -59,7 +59,7 @@ export const countVoters = (group: ReplicaGroup) => {
 export const isQuorumLost = (group: ReplicaGroup): boolean => votersOf(group).length > 0 && !survives(group, new Set())
 
 /**
- * Whether the copy leads, or gets its writes from the leader itself. After a planned handover, its source may be the
+ * Whether the replica leads, or gets its writes from the leader itself. After a planned handover, its source may be the
  * leader.
  */
 export const isDirect = ({ leader }: ReplicaGroup, { member, source = leader }: ReplicaCopy): boolean =>
@@ -67,10 +67,10 @@ export const isDirect = ({ leader }: ReplicaGroup, { member, source = leader }: 
 
 /** Whether the group would work without these members, after a failover if it needs one. */
 export const survives = (group: ReplicaGroup, gone: ReadonlySet<string>): boolean => {
-  const remaining = group.copies.filter((copy) => !gone.has(copy.member) && takesPart(group, copy))
+  const remaining = group.copies.filter((replica) => !gone.has(replica.member) && takesPart(group, replica))
   if (group.rule === "promotion")
     return (
-      remaining.filter((copy) => isDirect(group, copy)).length >= (group.copiesMin ?? 1) &&
+      remaining.filter((replica) => isDirect(group, replica)).length >= (group.copiesMin ?? 1) &&
       remaining.some(({ canLead, member, state }) => member === group.leader || (canLead && state === "current"))
     )
   const needed = Math.max(quorumSize(votersOf(group).length), group.votesMin ?? 0)

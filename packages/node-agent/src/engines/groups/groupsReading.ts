@@ -50,12 +50,12 @@ const replicasById = (groups: ReadonlyArray<PolledGroup>) =>
   )
 
 const memberOf = (name: string, replicas: ReadonlyArray<PolledReplica>): EngineMember => {
-  const silent = replicas.find(({ state }) => state === "down")
+  const down = replicas.find(({ state }) => state === "down")
   return {
     name,
     host: hostOf(replicas[0]?.address),
     version: replicas.find(({ version }) => version !== undefined)?.version,
-    silence: silent && causeOf(silent)
+    silence: down && causeOf(down)
   }
 }
 

@@ -51,7 +51,7 @@ export const describeTables = (
   })
 }
 
-/** For members that have a role of their own: the state of each one's copy or vote, and the worst if it has several. */
+/** For members that have a role of their own: the state of each one's replica or vote, and the worst if it has several. */
 const stateColumn = (groups: ReadonlyArray<ReplicaGroup>): MemberColumns => {
   const held = Map.groupBy(
     groups.flatMap(({ copies }) => copies),
@@ -67,20 +67,20 @@ const stateColumn = (groups: ReadonlyArray<ReplicaGroup>): MemberColumns => {
 }
 
 const partIn = ({ copies, leader, rule }: ReplicaGroup, lagOf: (name: string) => number | undefined): MemberColumns => {
-  const copyOf = (name: string) => copies.find(({ member }) => member === name)
+  const replicaOf = (name: string) => copies.find(({ member }) => member === name)
   return {
     ROLE: ({ name }) => {
-      const copy = copyOf(name)
-      if (copy === undefined) return undefined
+      const replica = replicaOf(name)
+      if (replica === undefined) return undefined
       if (rule === "promotion") return name === leader ? "primary" : "replica"
       if (name === leader) return "leader"
-      return copy.canLead ? "voter" : "no vote"
+      return replica.canLead ? "voter" : "no vote"
     },
     COPY: ({ name }) => {
-      const copy = copyOf(name)
+      const replica = replicaOf(name)
       const lag = lagOf(name) ?? 0
-      // A copy may have the leader's position, and still not have applied its log.
-      return copy?.state === "behind" && lag > 0 ? `behind by ${lag}` : copy && stateOf(copy)
+      // A replica may have the leader's position, and still not have applied its log.
+      return replica?.state === "behind" && lag > 0 ? `behind by ${lag}` : replica && stateOf(replica)
     }
   }
 }
@@ -99,7 +99,7 @@ const groupTable = (groups: ReadonlyArray<ReplicaGroup>, paint: Paint, most: num
     .map((group) => [
       `${group.kind} ${group.name}`,
       group.isFailingOver === true ? "failing over" : (group.leader ?? "-"),
-      group.copies.map((copy) => `${copy.member} ${stateOf(copy)}`).join(", ")
+      group.copies.map((replica) => `${replica.member} ${stateOf(replica)}`).join(", ")
     ])
   return [
     "",

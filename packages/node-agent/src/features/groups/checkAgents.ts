@@ -42,9 +42,9 @@ export const checkAgents = (
     [...replicas.values()].filter(
       ({ address, member: id }) => known.includes(id) || agentBeside({ id, address })?.id === agent
     )
-  const silent = silentIn(readings)
-  const mutedSilent = new Set(muted.flatMap(({ cause, members }) => (cause === undefined ? [] : members)))
-  const isFailing = silent.size > 0 || readings.some(hasFailingGroup)
+  const unreachable = unreachableIn(readings)
+  const mutedUnreachable = new Set(muted.flatMap(({ cause, members }) => (cause === undefined ? [] : members)))
+  const isFailing = unreachable.size > 0 || readings.some(hasFailingGroup)
 
   const rejected = observations.flatMap(({ outsiders = [] }) => outsiders).filter(({ id }) => isWanted(id))
   const gone = allGone
@@ -52,7 +52,7 @@ export const checkAgents = (
     .map((agent) => {
       const own = replicasOf(agent.id, agent.replicas)
       const unwatched = own.filter(({ agents, state }) => agents.length === 0 && state !== "down")
-      const isHostDown = own.some(({ member, state }) => state === "down" && !mutedSilent.has(member))
+      const isHostDown = own.some(({ member, state }) => state === "down" && !mutedUnreachable.has(member))
       return Object.assign({ unwatched: unwatched.map(({ member }) => member), isHostDown }, agent)
     })
   const dead = gone.filter((one) => one.state === "dead" && !isRunning(one) && one.unwatched.length === 0)
@@ -61,8 +61,8 @@ export const checkAgents = (
     .flatMap((observation) => {
       const known = observation.groups.map((group) => group.self)
       const own = replicasOf(observation.agent, known)
-      const isSilent = own.some(({ member }) => silent.has(member) && !mutedSilent.has(member))
-      return unreadBy(observation, { isFailing, isSilent })
+      const isNodeUnreachable = own.some(({ member }) => unreachable.has(member) && !mutedUnreachable.has(member))
+      return unreadBy(observation, { isFailing, isNodeUnreachable })
     })
   const atOtherCluster = groups.flatMap((group) => group.strangers)
   const findings = [
@@ -92,7 +92,7 @@ export const checkAgents = (
   }
 }
 
-const silentIn = (readings: ReadonlyArray<EngineReading>): ReadonlySet<string> =>
+const unreachableIn = (readings: ReadonlyArray<EngineReading>): ReadonlySet<string> =>
   new Set(
     readings
       .flatMap(({ members }) => members)
@@ -106,10 +106,10 @@ const hasFailingGroup = ({ groups }: EngineReading): boolean =>
       (leader === undefined && rule !== "vote") || copies.some(({ state }) => state === "down" || state === "cutOff")
   )
 
-/** Wrong credentials and certificates are reported even if the node looks silent, because it may well be running. */
+/** Wrong credentials and certificates are reported even if the node seems unreachable, because it may well be running. */
 const unreadBy = (
   { agent, groups, trouble }: AgentObservation,
-  engine: { readonly isFailing: boolean; readonly isSilent: boolean }
+  engine: { readonly isFailing: boolean; readonly isNodeUnreachable: boolean }
 ): ReadonlyArray<UnreadEngine> => {
   const problems = [trouble, ...groups.map((group) => group.trouble)].filter((one) => one !== undefined)
   const denial = problems.find(({ kind }) => kind === "Unauthorized")
@@ -119,7 +119,7 @@ const unreadBy = (
   )
   if (distrust !== undefined) return [{ agent, cause: "certificate", detail: distrust.detail }]
   // A node may respond and yet show none of its groups, as NATS does without a quorum.
-  if (engine.isSilent || (engine.isFailing && groups.some(({ awake }) => awake === true))) return []
+  if (engine.isNodeUnreachable || (engine.isFailing && groups.some(({ awake }) => awake === true))) return []
   const isBlind = groups.every((group) => group.trouble !== undefined)
   const found =
     trouble ?? groups.find((group) => group.trouble !== undefined && (group.awake !== true || isBlind))?.trouble

@@ -54,7 +54,7 @@ export const askOkToStop = Effect.fnUntraced(function* (
   if (!report.isOk) return yield* new CliFailure({ code: exitCode.degraded, detail: "not ok to stop" })
 })
 
-/** In a rolling restart the agent that is asked may itself be starting, so its silence is waited out too. */
+/** In a rolling restart the agent that is asked may itself be starting, so we also wait for it to respond. */
 const untilOk = Effect.fnUntraced(function* <R>(
   read: Effect.Effect<OkToStopReport, CliFailure, R>,
   limit: Duration.Duration

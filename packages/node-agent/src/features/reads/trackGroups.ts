@@ -1,9 +1,9 @@
 /** One tracker for each group of the engine, as groups come and go. */
 import { abilitiesFor, type ConsensusGroups } from "@coterie/election"
 import { type TrackedReplica, trackReplica } from "@coterie/locality"
-import { Duration, Effect, Exit, Schedule, Scope } from "effect"
 import { quantile } from "@coterie/locality/internal/core/quantile"
 import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
+import { Duration, Effect, Exit, Schedule, Scope } from "effect"
 
 import { groupsMax, type ReadsConfig } from "./config.ts"
 
@@ -104,10 +104,7 @@ const distanceMaxAge = Duration.seconds(1)
 const distanceTimeout = Duration.millis(1500)
 
 /** Returns an effect that measures the round trip to the leader on demand, at most once in `distanceMaxAge`. */
-const makeLeaderDistance = (
-  engine: Engine,
-  group: string
-): Effect.Effect<Effect.Effect<LeaderDistance>> => {
+const makeLeaderDistance = (engine: Engine, group: string): Effect.Effect<Effect.Effect<LeaderDistance>> => {
   let latest: { readonly leader: string; readonly samples: ReadonlyArray<number> } | undefined
   const measure = Effect.gen(function* () {
     const { leader, self } = yield* engine.status(group)
@@ -126,7 +123,8 @@ const makeLeaderDistance = (
     Effect.catch(({ reason }) => Effect.succeed({ problem: reason.message })),
     Effect.timeoutOrElse({
       duration: distanceTimeout,
-      orElse: () => Effect.succeed({ problem: `no answer from the leader within ${Duration.toMillis(distanceTimeout)} ms` })
+      orElse: () =>
+        Effect.succeed({ problem: `no answer from the leader within ${Duration.toMillis(distanceTimeout)} ms` })
     })
   )
   return Effect.map(makeSteadyCache<LeaderDistance, never, never>(measure, distanceMaxAge), ({ get }) => get)

@@ -11,22 +11,22 @@ import { stall } from "../../support/stall.ts"
 
 const contact = { timeout: Duration.seconds(2), deadlineMillis: Infinity }
 const options = { kind: { title: "db" }, url: "db://a" }
-const takeLook = (at, session) => Effect.map(takePolls(at, session, options), (looks) => judgePolls(looks, options))
+const pollAndJudge = (at, session) => Effect.map(takePolls(at, session, options), (polls) => judgePolls(polls, options))
 
 it.effect.each([
   { states: ["current"], verdict: "ok" },
   { states: ["behind", "current"], verdict: "ok" },
   { states: ["behind", "behind"], verdict: "degraded" }
-])("calls a copy that is $states at its looks $verdict", ({ states, verdict }) =>
+])("calls a replica that is $states at its polls $verdict", ({ states, verdict }) =>
   Effect.gen(function* () {
     const left = [...states]
     const inspect = () =>
       Effect.sync(() =>
         readingOf(membersOn("a", "b", "c"), groupOf("db", { n1: "current", n2: "current", n3: left.shift() }))
       )
-    const looking = yield* Effect.forkChild(takeLook(contact, { inspect }))
+    const polling = yield* Effect.forkChild(pollAndJudge(contact, { inspect }))
     yield* TestClock.adjust("3 seconds")
-    const { diagnosis } = yield* Fiber.join(looking)
+    const { diagnosis } = yield* Fiber.join(polling)
     assert.deepStrictEqual([diagnosis.verdict, left], [verdict, []])
   })
 )
@@ -45,46 +45,46 @@ const behindWith = (name: string) =>
   )
 
 it.effect.each([
-  { when: "a brief state passes", looks: [refusing(10_000), withCopy("current")], verdict: "ok" },
-  { when: "a state may last for a minute", looks: [refusing(60_000)], verdict: "ok" },
-  { when: "a brief state lasts", looks: [refusing(10_000), refusing(10_000)], verdict: "degraded" },
+  { when: "a brief state passes", polls: [refusing(10_000), withCopy("current")], verdict: "ok" },
+  { when: "a state may last for a minute", polls: [refusing(60_000)], verdict: "ok" },
+  { when: "a brief state lasts", polls: [refusing(10_000), refusing(10_000)], verdict: "degraded" },
   {
     when: "a brief state lasts in another form",
-    looks: [refusing(10_000), refusing(10_000, "n3 tries again")],
+    polls: [refusing(10_000), refusing(10_000, "n3 tries again")],
     verdict: "degraded"
   },
   {
-    when: "a member is behind with another group at each look",
-    looks: [behindWith("a"), behindWith("b")],
+    when: "a member is behind with another group at each poll",
+    polls: [behindWith("a"), behindWith("b")],
     verdict: "ok"
   },
-  { when: "two members connect", looks: [cut, withCopy("current")], verdict: "ok" },
-  { when: "two members stay without a connection", looks: [cut, cut], verdict: "degraded" },
-  { when: "a brief state's second look fails", looks: [refusing(10_000)], verdict: "degraded" },
+  { when: "two members connect", polls: [cut, withCopy("current")], verdict: "ok" },
+  { when: "two members stay without a connection", polls: [cut, cut], verdict: "degraded" },
+  { when: "a brief state's second poll fails", polls: [refusing(10_000)], verdict: "degraded" },
   {
     when: "a brief state leaves no time",
-    looks: [refusing(10_000)],
+    polls: [refusing(10_000)],
     deadlineMillis: 1000,
     verdict: "degraded"
   },
   {
     when: "a copy that is behind leaves no time",
-    looks: [withCopy("behind")],
+    polls: [withCopy("behind")],
     deadlineMillis: 1000,
     verdict: "degraded"
   }
-])("says $verdict when $when", ({ deadlineMillis = Infinity, looks, verdict }) =>
+])("says $verdict when $when", ({ deadlineMillis = Infinity, polls, verdict }) =>
   Effect.gen(function* () {
-    const left = [...looks]
+    const left = [...polls]
     const inspect = () =>
       Effect.suspend(() =>
         left.length > 0 ? Effect.succeed(left.shift()) : Effect.fail({ reason: "unreachable", detail: "no answer" })
       )
-    const looking = yield* Effect.forkChild(
-      takeLook({ ...contact, deadlineMillis, kind: { title: "db", address: {} }, url: "db://a" }, { inspect })
+    const polling = yield* Effect.forkChild(
+      pollAndJudge({ ...contact, deadlineMillis, kind: { title: "db", address: {} }, url: "db://a" }, { inspect })
     )
     yield* TestClock.adjust("3 seconds")
-    const { diagnosis } = yield* Fiber.join(looking)
+    const { diagnosis } = yield* Fiber.join(polling)
     assert.deepStrictEqual([diagnosis.verdict, left], [verdict, []])
   })
 )
@@ -122,7 +122,7 @@ it.live("a timeout while this process was stalled is unknown, also for Nagios", 
   Effect.gen(function* () {
     const session = { inspect: () => Effect.as(stall(600), withSilent("timedOut")) }
     const deadlineMillis = (yield* monotonicMillis) + 2500
-    const failure = yield* Effect.flip(takeLook({ ...contact, deadlineMillis }, session))
+    const failure = yield* Effect.flip(pollAndJudge({ ...contact, deadlineMillis }, session))
     assert.match(nagiosFailure(failure).lines[0], /^COTERIE UNKNOWN - .*Coterie itself was stalled/)
   })
 )
@@ -146,7 +146,7 @@ it.live.each([
         return Effect.as(stall(stalledMillis), reading)
       })
     const deadlineMillis = (yield* monotonicMillis) + millis
-    const { diagnosis } = yield* takeLook({ ...contact, deadlineMillis }, { inspect })
+    const { diagnosis } = yield* pollAndJudge({ ...contact, deadlineMillis }, { inspect })
     assert.notStrictEqual(diagnosis.verdict, "ok")
     assert.isEmpty(left)
   })

@@ -7,7 +7,7 @@ import { groupOf, membersOn, readingOf } from "../../support/engineReadings.ts"
 
 const three = membersOn("a", "b", "c")
 const current = { n1: "current", n2: "current", n3: "current" } as const
-const silent = (members: ReadonlyArray<EngineMember>, cause: SilenceCause, ...names: ReadonlyArray<string>) =>
+const unreachable = (members: ReadonlyArray<EngineMember>, cause: SilenceCause, ...names: ReadonlyArray<string>) =>
   members.map((member) => (names.includes(member.name) ? { ...member, silence: { cause, detail: "why" } } : member))
 const levelsAndCodes = (reading: EngineReading) =>
   diagnose(reading).findings.map(({ code, level }) => `${level} ${code}`)
@@ -29,7 +29,7 @@ describe("diagnose", () => {
   })
 
   it.for(SilenceCause.literals)("says to start a member only if nothing listens there: %s", (cause) => {
-    const reading = readingOf(silent(three, cause, "n3"), groupOf("db", { ...current, n3: "down" }))
+    const reading = readingOf(unreachable(three, cause, "n3"), groupOf("db", { ...current, n3: "down" }))
     const { findings, verdict } = diagnose(reading)
     assert.deepStrictEqual([verdict, findings.map((one) => [one.members, one.cause])], ["degraded", [[["n3"], cause]]])
     assert.strictEqual(sentences(reading).includes("start n3"), cause === "refused")
@@ -51,9 +51,9 @@ describe("diagnose", () => {
       })
     assert.deepStrictEqual(
       [
-        alone(silent(three, "unknown", "n2", "n3"), { n1: "behind", n2: "down", n3: "down" }),
+        alone(unreachable(three, "unknown", "n2", "n3"), { n1: "behind", n2: "down", n3: "down" }),
         alone(membersOn("a"), { n1: "behind" }),
-        alone(silent(three, "unknown", "n3"), { n1: "behind", n2: "behind", n3: "down" })
+        alone(unreachable(three, "unknown", "n3"), { n1: "behind", n2: "behind", n3: "down" })
       ],
       [["outage x.isolated"], ["outage x.isolated"], ["outage group.noLeader", "outage x.isolated"]]
     )
@@ -66,7 +66,7 @@ describe("diagnose", () => {
   })
 
   it("concludes nothing from a minority that cannot find the others", () => {
-    const members = silent(membersOn("a", "b", "c", "d", "e"), "unknown", "n3", "n4", "n5")
+    const members = unreachable(membersOn("a", "b", "c", "d", "e"), "unknown", "n3", "n4", "n5")
     const copies = { n1: "current", n2: "current", n3: "down", n4: "down", n5: "down" } as const
     const finding = {
       code: "x.isolated",
@@ -89,19 +89,19 @@ describe("diagnose", () => {
     ["otherCluster", "not taking part"]
   ] as const)("calls the voters of a lost quorum down only if they refuse: %s", ([cause, word]) => {
     const group = groupOf("db", { n1: "current", n2: "down", n3: "down" }, { leader: undefined })
-    assert.include(sentences(readingOf(silent(three, cause, "n2", "n3"), group)), `n2 and n3 are ${word}`)
+    assert.include(sentences(readingOf(unreachable(three, cause, "n2", "n3"), group)), `n2 and n3 are ${word}`)
   })
 
   it("neither counts losses nor offers a removal while the group has no leader", () => {
     const group = groupOf("db", { ...current, n3: "down" }, { leader: undefined, recovery: "recover" })
-    const { findings } = diagnose(readingOf(silent(three, "refused", "n3"), group), {
+    const { findings } = diagnose(readingOf(unreachable(three, "refused", "n3"), group), {
       ifGone: () => "remove"
     })
     assert.notMatch(JSON.stringify(findings), /if another member fails|remove/)
   })
 
   it("does not count losses during an outage that only the engine reports", () => {
-    const reading = readingOf(silent(three, "refused", "n3"), groupOf("db", { ...current, n3: "down" }))
+    const reading = readingOf(unreachable(three, "refused", "n3"), groupOf("db", { ...current, n3: "down" }))
     const outage = { code: "etcd.noSpace", level: "outage", members: [], summary: "it is full" } as const
     assert.include(sentences(reading), "if another member fails")
     assert.notInclude(sentences({ ...reading, findings: [outage] }), "if another member fails")
@@ -119,7 +119,7 @@ describe("diagnose", () => {
   })
 
   it("names the way out for a member that is gone for good", () => {
-    const reading = readingOf(silent(three, "refused", "n3"), groupOf("db", { ...current, n3: "down" }))
+    const reading = readingOf(unreachable(three, "refused", "n3"), groupOf("db", { ...current, n3: "down" }))
     const { findings } = diagnose(reading, { ifGone: (name) => `remove ${name}` })
     assert.strictEqual(
       findings[0]?.remedy,
@@ -128,7 +128,7 @@ describe("diagnose", () => {
   })
 
   it("does not offer to remove a member that holds an only copy", () => {
-    const reading = readingOf(silent(three, "refused", "n3"), groupOf("db", { n3: "down" }, { leader: undefined }))
+    const reading = readingOf(unreachable(three, "refused", "n3"), groupOf("db", { n3: "down" }, { leader: undefined }))
     const { findings } = diagnose(reading, { ifGone: (name) => `remove ${name}` })
     assert.strictEqual(
       findings.find(({ code }) => code === "member.silent")?.remedy,
@@ -137,14 +137,14 @@ describe("diagnose", () => {
   })
 
   it("allows that a member runs if only its port for peers has refused", () => {
-    const members = silent(three, "refused", "n3").map(({ silence, ...member }) =>
+    const members = unreachable(three, "refused", "n3").map(({ silence, ...member }) =>
       Object.assign(member, { silence: silence && { ...silence, isOfPeerPort: true } })
     )
     assert.include(sentences(readingOf(members, groupOf("db", { ...current, n3: "down" }))), "if it runs, check")
   })
 
   it("does not blame Coterie's certificates if the members refuse each other's", () => {
-    const members = silent(three, "certificate", "n3").map(({ silence, ...member }) =>
+    const members = unreachable(three, "certificate", "n3").map(({ silence, ...member }) =>
       Object.assign(member, { silence: silence && { ...silence, isOfPeerPort: true } })
     )
     const { findings } = diagnose(readingOf(members, groupOf("db", { ...current, n3: "cutOff" })))
@@ -152,18 +152,20 @@ describe("diagnose", () => {
   })
 
   it("does not say to start a member that the others still reach", () => {
-    const members = silent(three, "refused", "n3").map((member) => Object.assign(member, { isReachedByPeers: true }))
+    const members = unreachable(three, "refused", "n3").map((member) =>
+      Object.assign(member, { isReachedByPeers: true })
+    )
     assert.notInclude(sentences(readingOf(members, groupOf("db", current))), "start")
   })
 
   it.for(["timedOut", "unknown"] as const)("says that the others cannot reach a member either: %s", (cause) => {
-    const members = silent(three, cause, "n3").map((member) => Object.assign(member, { isReachedByPeers: false }))
+    const members = unreachable(three, cause, "n3").map((member) => Object.assign(member, { isReachedByPeers: false }))
     assert.include(sentences(readingOf(members, groupOf("db", current))), "the other members cannot reach it")
   })
 
   it.for(["otherCluster", "staleAddress"] as const)("advises no change of members without a quorum: %s", (cause) => {
     const group = groupOf("db", { n1: "current", n2: "down", n3: "down" }, { recovery: "recover" })
-    const text = sentences(readingOf(silent(three, cause, "n2", "n3"), group))
+    const text = sentences(readingOf(unreachable(three, cause, "n2", "n3"), group))
     assert.match(text, /n2 and n3 are (not taking part|unreachable); recover/)
     assert.notMatch(text, /remove it|add it/)
   })
@@ -175,7 +177,7 @@ describe("diagnose", () => {
 
   it("puts a lost quorum first, once for all groups that lost it", () => {
     const copies = { n1: "behind", n2: "down", n3: "down" } as const
-    const reading = readingOf(silent(three, "refused", "n2", "n3"), groupOf("a", copies), groupOf("b", copies))
+    const reading = readingOf(unreachable(three, "refused", "n2", "n3"), groupOf("a", copies), groupOf("b", copies))
     assert.strictEqual(diagnose(reading).findings[0]?.summary, "groups a and b have no quorum: n2 and n3 are down")
   })
 
@@ -187,12 +189,12 @@ describe("diagnose", () => {
 
   it("does not call a quorum lost while every member refuses the login", () => {
     const group = groupOf("db", { n1: "unknown", n2: "unknown", n3: "unknown" })
-    const found = levelsAndCodes(readingOf(silent(three, "login", "n1", "n2", "n3"), group))
+    const found = levelsAndCodes(readingOf(unreachable(three, "login", "n1", "n2", "n3"), group))
     assert.deepStrictEqual(new Set(found), new Set(["problem group.unknown", "problem member.silent"]))
   })
 
-  it("leaves a silence to the engine's finding that explains it", () => {
-    const reading = readingOf(silent(three, "unknown", "n3"), groupOf("db", { ...current, n3: "down" }))
+  it("leaves an unreachable member to the engine's finding that explains it", () => {
+    const reading = readingOf(unreachable(three, "unknown", "n3"), groupOf("db", { ...current, n3: "down" }))
     const finding = {
       code: "x.notStarted",
       level: "note",
@@ -210,11 +212,11 @@ describe("diagnose", () => {
   })
 
   it("names data whose only copy is down", () => {
-    const reading = readingOf(silent(three, "refused", "n3"), groupOf("SOLO", { n3: "down" }, { kind: "stream" }))
+    const reading = readingOf(unreachable(three, "refused", "n3"), groupOf("SOLO", { n3: "down" }, { kind: "stream" }))
     assert.strictEqual(diagnose(reading).findings[0]?.summary, "stream SOLO has no copy that serves: n3 is down")
   })
 
-  it("turns a copy that stays behind into a problem", () => {
+  it("turns a replica that stays behind into a problem", () => {
     const reading = readingOf(three, groupOf("db", { ...current, n3: "behind" }))
     assert.deepStrictEqual(
       [1000, 60_000].map((age) => diagnose(reading, { ageOf: () => age }).verdict),
@@ -231,14 +233,16 @@ describe("diagnose", () => {
     assert.deepStrictEqual(levelsAndCodes(readingOf(members, movable)), ["problem host.badLayout"])
   })
 
-  it("calls a shard on one host a problem only if every shard could have a copy elsewhere", () => {
+  it("calls a shard on one host a problem only if every shard could have a replica elsewhere", () => {
     assert.deepStrictEqual(levelsAndCodes(shards("a", "a", "b", "c")), ["problem host.badLayout"])
     assert.include(sentences(shards("a", "a", "b", "c")), "the loss of host a would lose every copy of shard 1")
     assert.deepStrictEqual(levelsAndCodes(shards("a", "a", "a", "b")), ["note host.singlePointOfFailure"])
   })
 
   it("computes each host's loss from the present state", () => {
-    const { losses } = diagnose(readingOf(silent(three, "refused", "n3"), groupOf("db", { ...current, n3: "down" })))
+    const { losses } = diagnose(
+      readingOf(unreachable(three, "refused", "n3"), groupOf("db", { ...current, n3: "down" }))
+    )
     assert.deepStrictEqual(
       losses.map(({ stops }) => stops),
       [["group db"], ["group db"], []]

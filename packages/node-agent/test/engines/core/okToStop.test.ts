@@ -88,19 +88,19 @@ describe("okToStop", () => {
     assert.include(okToStop(reading, ["n1"]).reasons, "no member of group db can be read")
   })
 
-  it("calls no copy behind while its group has no leader", () => {
+  it("calls no replica behind while its group has no leader", () => {
     const reading = readingOf(five, groupOf("db", { ...current, n5: "behind" }, { leader: undefined }))
     assert.deepStrictEqual(okToStop(reading, ["n2"]).reasons, [
       "there is an outage already: group db has no leader, though enough voters answer"
     ])
   })
 
-  it.for(["behind", "cutOff", "unknown"] as const)("waits for a remaining copy that is %s", (state) => {
+  it.for(["behind", "cutOff", "unknown"] as const)("waits for a remaining replica that is %s", (state) => {
     const reading = readingOf(five, groupOf("db", { ...current, n5: state }))
     assert.deepStrictEqual([okToStop(reading, ["n2"]).isOk, okToStop(reading, ["n5"]).isOk], [false, true])
   })
 
-  it("lets only the members with impaired copies stop", () => {
+  it("lets only the members with impaired replicas stop", () => {
     const findings = [finding("copy", ["n4", "n5"], "other data")]
     const reading = { ...readingOf(five, groupOf("db", current)), findings }
     assert.deepStrictEqual(
@@ -109,7 +109,7 @@ describe("okToStop", () => {
     )
   })
 
-  it("lets no impaired copy stop while there is no sound one", () => {
+  it("lets no impaired replica stop while there is no sound one", () => {
     const shard = groupOf("a", { n1: "current", n2: "current" }, { rule: "promotion" })
     const reading = { ...readingOf(five, shard), findings: [finding("copy", ["n1", "n2"], "disk full")] }
     assert.deepStrictEqual(okToStop(reading, ["n1"]).reasons, ["n2 cannot stand in: disk full"])

@@ -29,7 +29,7 @@ const healthy = {
 }
 const limit = { what: "your own requests", needs: "their errors", isLimit: true }
 
-it("check says which losses are survived, who leads, and the state of the copies", () => {
+it("check says which losses are survived, who leads, and the state of the replicas", () => {
   const text = printed(healthy)
   assert.include(text, "It survives the loss of any one host or zone.")
   assert.match(text, /^n1 +yes +leader +current /m)
@@ -57,7 +57,7 @@ const replicas = ["n1", "n2", "n3"].map((id) => ({
 }))
 const groups = [{ group: "all", leader: "n3", replicas, gain: { verdict: "wellPlaced" } }]
 
-it("check's table agrees with its diagnosis about the leader, and about copies without a lag", () => {
+it("check's table agrees with its diagnosis about the leader, and about replicas without a lag", () => {
   const reading = onHosts("h1", "h2", "h3")
   Object.assign(reading.groups[0].copies[1], { state: "behind" })
   Object.assign(reading.groups[0].copies[2], { state: "cutOff" })

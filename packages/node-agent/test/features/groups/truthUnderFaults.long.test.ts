@@ -1,4 +1,4 @@
-/** Commands tell how the store is now, also between two looks of locality. */
+/** Commands tell how the store is now, also between two passes of locality. */
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Fiber, Stream } from "effect"
 import { TestClock } from "effect/testing"
@@ -15,7 +15,7 @@ import { runCommand, startFleet } from "../../cli/localityFleet.ts"
 
 const measured = Effect.tap(startFleet({ options: { minRounds: 1 } }), ({ looks }) => looks(2))
 
-/** Long enough for kept answers to expire, too short for a look of locality. */
+/** Long enough for kept answers to expire, too short for a pass of locality. */
 const moment = TestClock.adjust("3 seconds")
 
 describe("right after a fault", () => {
@@ -48,7 +48,7 @@ describe("right after a fault", () => {
     })
   )
 
-  it.effect("status names the hung engine, though a kept look says that all is well", () =>
+  it.effect("status names the hung engine, though a cached poll says that all is well", () =>
     Effect.gen(function* () {
       const { services, world } = yield* measured
       yield* Context.getUnsafe(services("far"), EngineHealth).poll()

@@ -41,7 +41,7 @@ const less = (one: number | undefined, other: number | undefined): number | unde
   one === undefined || other === undefined ? undefined : one - other
 
 /** Nobody is waited for: a plan is about where things end. */
-const impatience = { persistenceRounds: 1, persistenceMillis: 0, settleMillis: 0, cooldownMillis: 0 } as const
+const noWaiting = { persistenceRounds: 1, persistenceMillis: 0, settleMillis: 0, cooldownMillis: 0 } as const
 
 const placementOf = (view: QuorumView, { decide, limits, weigh }: PlanPolicy): PlacementReport => {
   const score = (voter: number) => finite(reportedScore(view, voter, limits))
@@ -56,7 +56,7 @@ const placementOf = (view: QuorumView, { decide, limits, weigh }: PlanPolicy): P
     quorumLost
   }
   if (leader === -1) return { ...placed, target: undefined, reason: "electing" }
-  const [, verdict] = decide(unguarded, { ...view, agentRestMillis: 0 }, { ...limits, ...impatience })
+  const [, verdict] = decide(unguarded, { ...view, agentRestMillis: 0 }, { ...limits, ...noWaiting })
   return verdict._tag === "Transfer"
     ? { ...placed, target: verdict.target, reason: undefined }
     : { ...placed, target: undefined, reason: verdict.reason._tag }

@@ -1,7 +1,4 @@
-/**
- * One evaluation of a group (a `Look` in the state): read the engine, request what else the decision needs, then run
- * the policy.
- */
+/** One evaluation of a group: read the engine, request what else the decision needs, then run the policy. */
 import { isStarting } from "../../../latency/core/probeSchedule.ts"
 import type { PlacementDecision, LocalityAction, StayReason } from "../../PlacementDecision.ts"
 import { type GroupStatus, leadsHere, type Reading } from "../engineReading.ts"
@@ -10,11 +7,11 @@ import {
   dueBy,
   groupOf,
   nothing,
-  type Look,
+  type Evaluation,
   type Pass,
   type PlacementEvent,
   type PlacementState,
-  type Sight,
+  type Observation,
   type PlacementStep,
   withGroup
 } from "../placementState.ts"
@@ -23,17 +20,17 @@ import { boundedMillis } from "../policy/QuorumVerdict.ts"
 import type { QuorumView } from "../policy/QuorumView.ts"
 import { reportedScore } from "../policy/reportedScore.ts"
 import { linkQuestions, nameLacking } from "./measuring.ts"
-import { lookAgainMillis } from "./nextEvaluation.ts"
+import { nextEvaluationMillis } from "./nextEvaluation.ts"
 import { ask, engineRttsKey, type Question, reachabilityKey } from "./pendingRequests.ts"
 
 /** Reads the next group. */
-export const startLook = (state: PlacementState, pass: Pass): PlacementStep => {
+export const startEvaluation = (state: PlacementState, pass: Pass): PlacementStep => {
   if (pass.waiting === undefined) return [state, nothing]
   const { first: group, rest: waiting } = pass.waiting
-  const look: Look = { reachability: new Map(), awaiting: new Set([readingKey]) }
-  const started = withGroup(state, group, { lookAgainMillis: Number.POSITIVE_INFINITY })
+  const evaluation: Evaluation = { reachability: new Map(), awaiting: new Set([readingKey]) }
+  const started = withGroup(state, group, { evaluateAgainMillis: Number.POSITIVE_INFINITY })
   return [
-    { ...started, pass: { ...pass, waiting, looks: new Map(pass.looks).set(group, look) } },
+    { ...started, pass: { ...pass, waiting, evaluations: new Map(pass.evaluations).set(group, evaluation) } },
     [{ _tag: "Read", group }]
   ]
 }
@@ -44,13 +41,13 @@ const readingKey = "reading"
 export const read = (state: PlacementState, reading: Reading, nowMillis: number): PlacementStep => {
   const { group } = reading.status
   const known = withGroup(state, group, { reading })
-  const look = known.pass?.looks.get(group)
-  if (known.pass === undefined || look === undefined) return [known, nothing]
+  const evaluation = known.pass?.evaluations.get(group)
+  if (known.pass === undefined || evaluation === undefined) return [known, nothing]
   const questions = [
     ...linkQuestions(known, reading, { nowMillis, random: known.pass.random }),
     ...(leadsHere(reading) ? leaderQuestions(reading) : [])
   ]
-  return ask(known, known.pass, { group, look, questions })
+  return ask(known, known.pass, { group, evaluation, questions })
 }
 
 /** Only the leader's engine node is asked which replicas answer, since that makes it contact all of them. */
@@ -69,18 +66,18 @@ const leaderQuestions = (reading: Reading): ReadonlyArray<Question> => {
 export const judge = (state: PlacementState, group: string, nowMillis: number): PlacementStep => {
   const { guards, reading } = groupOf(state, group)
   const { pass } = state
-  const look = pass?.looks.get(group)
-  if (pass === undefined || look === undefined || reading === undefined) return [state, nothing]
-  const view = groupView(state, reading, look.reachability, nowMillis)
+  const evaluation = pass?.evaluations.get(group)
+  if (pass === undefined || evaluation === undefined || reading === undefined) return [state, nothing]
+  const view = groupView(state, reading, evaluation.reachability, nowMillis)
   const { decide } = policies[state.limits.policy]
   const [guarded, verdict] = decide(guards, view, policyLimits(state.limits, reading.abilities))
-  const sight = observationOf(state, reading, view)
+  const observation = observationOf(state, reading, view)
   const judged = withGroup(endEvaluation(state, group), group, {
     guards: guarded,
     view: leadsHere(reading) ? view : undefined
   })
-  if (verdict._tag === "Stay") return conclude(judged, { group, sight }, verdict, nowMillis)
-  const wish = { group, reading, reachability: look.reachability, sight, verdict }
+  if (verdict._tag === "Stay") return conclude(judged, { group, observation }, verdict, nowMillis)
+  const wish = { group, reading, reachability: evaluation.reachability, observation, verdict }
   return [
     judged.pass === undefined
       ? judged
@@ -89,7 +86,7 @@ export const judge = (state: PlacementState, group: string, nowMillis: number): 
   ]
 }
 
-const observationOf = (state: PlacementState, reading: Reading, view: QuorumView): Sight => {
+const observationOf = (state: PlacementState, reading: Reading, view: QuorumView): Observation => {
   const { leader, self, term } = reading.status
   const { limits } = state
   const row = Object.fromEntries(newestRow(state, reading))
@@ -118,24 +115,24 @@ const endEvaluation = (state: PlacementState, group: string): PlacementState =>
     ? state
     : {
         ...state,
-        pass: { ...state.pass, looks: new Map([...state.pass.looks].filter(([other]) => other !== group)) }
+        pass: { ...state.pass, evaluations: new Map([...state.pass.evaluations].filter(([other]) => other !== group)) }
       }
 
 /** Records as the decision that the engine did not answer. */
-export const lookFailed = (
+export const evaluationFailed = (
   state: PlacementState,
-  { group, nowMillis, reason }: Extract<PlacementEvent, { readonly _tag: "LookFailed" }>
+  { group, nowMillis, reason }: Extract<PlacementEvent, { readonly _tag: "EvaluationFailed" }>
 ): PlacementStep => {
-  if (state.pass?.looks.has(group) !== true) return [state, nothing]
+  if (state.pass?.evaluations.has(group) !== true) return [state, nothing]
   const open = new Set([...state.open].filter((key) => key !== reachabilityKey(group)))
-  const sight = { self: undefined, leader: undefined, term: undefined, row: {} }
-  return conclude({ ...endEvaluation(state, group), open }, { group, sight }, { _tag: "Stay", reason }, nowMillis)
+  const observation = { self: undefined, leader: undefined, term: undefined, row: {} }
+  return conclude({ ...endEvaluation(state, group), open }, { group, observation }, { _tag: "Stay", reason }, nowMillis)
 }
 
 /** Records the decision about a group, its rule, and when to evaluate the group again. */
 export const conclude = (
   state: PlacementState,
-  { group, sight }: { readonly group: string; readonly sight: Sight },
+  { group, observation }: { readonly group: string; readonly observation: Observation },
   action: LocalityAction,
   nowMillis: number
 ): PlacementStep => {
@@ -146,12 +143,12 @@ export const conclude = (
   const [lacking, named] = action._tag === "Stay" ? nameLacking(state, group, action.reason, waited) : [[], undefined]
   const decision: Omit<PlacementDecision, "at"> = {
     group,
-    ...sight,
+    ...observation,
     mode: state.limits.mode,
     policy: state.limits.policy,
     action: named === undefined ? action : { _tag: "Stay", reason: named }
   }
-  const nextMillis = lookAgainMillis(named, guards, policyLimits(state.limits, reading?.abilities), {
+  const nextMillis = nextEvaluationMillis(named, guards, policyLimits(state.limits, reading?.abilities), {
     ...waited,
     groups: state.groups.size,
     isEvacuating: reading !== undefined && isEvacuating(state, reading),

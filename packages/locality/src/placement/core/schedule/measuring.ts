@@ -45,7 +45,7 @@ const linksFromHere = (
 
 const roundsOf = ({ matrix }: PlacementState, { from, to }: Link) => matrix.own.get(from)?.get(to) ?? noRounds
 
-/** What a look at the group must measure: every link but the steady ones. */
+/** What an evaluation of the group must measure: every link but the steady ones. */
 export const linkQuestions = (
   state: PlacementState,
   reading: Reading,

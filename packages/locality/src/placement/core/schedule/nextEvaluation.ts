@@ -15,7 +15,7 @@ const noisyPauseMillis = (groups: number): number => Math.max(10_000, 300 * grou
  * transfer is evaluated at even intervals over the time for which it must persist. A failing engine is tried again
  * after as long as it has been failing. So is a group that a drain has failed to move, whatever held it back.
  */
-export const lookAgainMillis = (
+export const nextEvaluationMillis = (
   reason: StayReason | undefined,
   guards: GuardState,
   limits: GuardLimits,

@@ -41,7 +41,7 @@ import { considerProbes } from "./measuring.ts"
 export const wakeMillis = ({ beat, groups, listAgainMillis, pass, probeAgainMillis }: PlacementState): number =>
   pass === undefined
     ? [...groups.values()].reduce(
-        (earliest, group) => Math.min(earliest, group.lookAgainMillis),
+        (earliest, group) => Math.min(earliest, group.evaluateAgainMillis),
         Math.min(beat.atMillis, listAgainMillis, probeAgainMillis)
       )
     : Number.POSITIVE_INFINITY
@@ -61,7 +61,7 @@ export const begin = (
     isListing: isFull,
     listed: undefined,
     waiting: listOf(waiting),
-    looks: new Map(),
+    evaluations: new Map(),
     asked: new Map(),
     wishes: undefined,
     handOvers: new Map(),
@@ -89,8 +89,8 @@ const regularPassAt = (
 
 const groupsDue = (state: PlacementState, nowMillis: number): ReadonlyArray<string> => {
   const freshness = freshnessAt(state.limits, nowMillis)
-  return [...state.groups].flatMap(([group, { lacking, lookAgainMillis }]) => {
-    if (lookAgainMillis <= nowMillis) return [group]
+  return [...state.groups].flatMap(([group, { lacking, evaluateAgainMillis }]) => {
+    if (evaluateAgainMillis <= nowMillis) return [group]
     if (lacking.length === 0) return []
     const open = openLinks(lacking, state.matrix, freshness)
     return lacking.some((link) => open.has(link)) ? [] : [group]
@@ -106,7 +106,7 @@ export const recordGroups = (state: PlacementState, groups: ReadonlyArray<string
     ...state,
     groups: new Map(distinct.map((group) => [group, state.groups.get(group) ?? unknownGroup])),
     listAgainMillis: Number.POSITIVE_INFINITY,
-    listTrouble: undefined,
+    listError: undefined,
     pass: { ...pass, isListing: false, listed: distinct, waiting: listOf(distinct) }
   }
 }
@@ -123,7 +123,7 @@ export const recordListFailure = (
   if (pass === undefined) return state
   return {
     ...state,
-    listTrouble: detail,
+    listError: detail,
     listAgainMillis: Number.isFinite(listAgainMillis)
       ? nowMillis + Math.max(5000, nowMillis - startedMillis)
       : listAgainMillis,
@@ -134,7 +134,7 @@ export const recordListFailure = (
 /** Forgets a pass whose responses will never arrive. The groups that it had begun to evaluate are due again. */
 export const abandon = (state: PlacementState, nowMillis: number): PlacementState => {
   const { pass } = state
-  const begun = [...(pass?.looks.keys() ?? []), ...(pass?.handOvers.keys() ?? [])]
+  const begun = [...(pass?.evaluations.keys() ?? []), ...(pass?.handOvers.keys() ?? [])]
   for (let wishes = pass?.wishes; wishes !== undefined; wishes = wishes.rest) begun.push(wishes.first.group)
   const dropped: PlacementState = { ...state, pass: undefined, open: new Set() }
   return begun.reduce((next, group) => dueBy(next, group, nowMillis), dropped)

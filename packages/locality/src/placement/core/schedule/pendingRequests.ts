@@ -5,7 +5,7 @@
 import type { Link } from "../../../latency/core/wantedLinks.ts"
 import { placeOf, type Reading } from "../engineReading.ts"
 import { mapWith } from "../persistent.ts"
-import type { Look, Pass, PlacementEffect, PlacementState } from "../placementState.ts"
+import type { Evaluation, Pass, PlacementEffect, PlacementState } from "../placementState.ts"
 
 /** A question and what asks it. */
 export interface Question {
@@ -23,15 +23,15 @@ export const reachabilityKey = (group: string): string => JSON.stringify(["reach
 export const engineRttsKey = ({ status: { nonVoters, voters } }: Reading): string =>
   JSON.stringify(["rtts", ...[...voters, ...nonVoters].map(placeOf).toSorted()])
 
-/** Has a look wait for these answers; asks for those that are neither asked for nor known yet. */
+/** Makes an evaluation wait for these responses, and sends the requests that are neither pending nor answered. */
 export const ask = (
   state: PlacementState,
   pass: Pass,
   {
     group,
-    look,
+    evaluation,
     questions
-  }: { readonly group: string; readonly look: Look; readonly questions: ReadonlyArray<Question> }
+  }: { readonly group: string; readonly evaluation: Evaluation; readonly questions: ReadonlyArray<Question> }
 ): readonly [PlacementState, ReadonlyArray<PlacementEffect>] => {
   const fresh = questions.filter(({ key }) => !state.open.has(key) && !pass.asked.has(key))
   const open = new Set([...state.open, ...fresh.map(({ key }) => key)])
@@ -43,7 +43,7 @@ export const ask = (
       pass: {
         ...pass,
         asked: [...awaiting].reduce((asked, key) => mapWith(asked, key, true), pass.asked),
-        looks: new Map(pass.looks).set(group, { ...look, awaiting })
+        evaluations: new Map(pass.evaluations).set(group, { ...evaluation, awaiting })
       }
     },
     fresh.map(({ effect }) => effect)
@@ -55,10 +55,11 @@ export const close = (state: PlacementState, key: string): PlacementState => {
   const open = without(state.open, key)
   const { pass } = state
   if (pass === undefined) return { ...state, open }
-  const looks = new Map(pass.looks)
-  for (const [group, look] of pass.looks)
-    if (look.awaiting.has(key)) looks.set(group, { ...look, awaiting: without(look.awaiting, key) })
-  return { ...state, open, pass: { ...pass, looks } }
+  const evaluations = new Map(pass.evaluations)
+  for (const [group, evaluation] of pass.evaluations)
+    if (evaluation.awaiting.has(key))
+      evaluations.set(group, { ...evaluation, awaiting: without(evaluation.awaiting, key) })
+  return { ...state, open, pass: { ...pass, evaluations } }
 }
 
 const without = (keys: ReadonlySet<string>, key: string): ReadonlySet<string> =>

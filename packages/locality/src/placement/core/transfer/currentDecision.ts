@@ -3,7 +3,7 @@ import type { PlacementDecision, LocalityAction } from "../../PlacementDecision.
 import type { GroupStatus } from "../engineReading.ts"
 import { whyNotOurs } from "./ownership.ts"
 
-/** The decision if its leader still leads, or leads because of it; else what holds until the group is looked at again. */
+/** The decision if its leader still leads, or leads because of it; else what holds until the group is evaluated again. */
 export const asOfNow = (decision: PlacementDecision, status: GroupStatus): PlacementDecision => {
   const { leader, self, term } = status
   if (decision.leader === leader && decision.term === term) return decision

@@ -120,7 +120,7 @@ const whyNotNow = (
  * transfer is no longer wanted.
  */
 export const confirmed = (before: PlacementState, event: Happened<"Confirmed">): PlacementStep => {
-  const { draining = before.drainingReplicas, group, heard = before.heard, nowMillis, silence, status } = event
+  const { draining = before.drainingReplicas, group, heard = before.heard, nowMillis, probeError, status } = event
   const informed = isNews(before, heard) ? hear(before, heard, nowMillis) : before
   const state = { ...informed, drainingReplicas: draining }
   const { pass } = state
@@ -129,8 +129,8 @@ export const confirmed = (before: PlacementState, event: Happened<"Confirmed">):
   const { target } = wish.verdict
   const changed = whyNoLonger(wish.reading.status, status)
   if (changed !== undefined) return giveUp(state, wish, changed, nowMillis)
-  if (silence !== undefined) {
-    const reason = { _tag: "voterUnreachable", voters: [{ id: target, detail: silence }] } as const
+  if (probeError !== undefined) {
+    const reason = { _tag: "voterUnreachable", voters: [{ id: target, detail: probeError }] } as const
     return giveUp(state, wish, reason, nowMillis)
   }
   const { reachability = wish.reachability ?? new Map() } = event
@@ -179,12 +179,12 @@ const passOver = (
   nowMillis: number
 ): Partial<GroupState> => {
   const { persistenceMillis, persistenceRounds } = state.limits
-  const lookAgainMillis = Math.min(groupOf(state, wish.group).lookAgainMillis, nowMillis + pauseMillisMin)
-  if (wish.verdict.evacuation) return { lookAgainMillis }
+  const evaluateAgainMillis = Math.min(groupOf(state, wish.group).evaluateAgainMillis, nowMillis + pauseMillisMin)
+  if (wish.verdict.evacuation) return { evaluateAgainMillis }
   const untilMillis = nowMillis + Math.max(persistenceMillis, persistenceRounds * pauseMillisMin) + passOverMillis
   const passedOver = { voters: wish.unfit ?? new Map(), untilMillis }
   const hasAlternative = instead._tag === "Stay" && ("target" in instead.reason || "links" in instead.reason)
-  if (hasAlternative) return { lookAgainMillis, passedOver }
+  if (hasAlternative) return { evaluateAgainMillis, passedOver }
   // A lagging voter may have caught up by the next pass.
   return whySuccessorIsUnfit(wish)?.obstacle === "excluded" ? { passedOver } : {}
 }

@@ -39,12 +39,12 @@ const faultsOf = (reading: EngineReading, groupId: string, voter: string) => {
   const member =
     reading.members.find(({ name }) => name === voter) ??
     reading.members.find(({ aliases }) => aliases?.includes(voter) === true)
-  const copy = group?.copies.find((one) => one.member === (member?.name ?? voter))
-  if (group === undefined || copy === undefined) return undefined
+  const replica = group?.copies.find((one) => one.member === (member?.name ?? voter))
+  if (group === undefined || replica === undefined) return undefined
   // In many networks, a node can inspect only its own replica.
-  const isHidden = copy.state === "unknown" && member?.silence !== undefined
+  const isHidden = replica.state === "unknown" && member?.silence !== undefined
   return {
-    lasting: whyPassedOver(reading, group, copy.member),
-    present: isHidden ? undefined : whyMayNotLead(reading, group, copy.member)
+    lasting: whyPassedOver(reading, group, replica.member),
+    present: isHidden ? undefined : whyMayNotLead(reading, group, replica.member)
   }
 }

@@ -52,8 +52,8 @@ describe("a leader that a balancer wants elsewhere", () => {
     assert.isUndefined(targetOf(first(given("a", "c", 8, { targeted: false }))))
   })
   it("waits as long as any other", () => {
-    const looks = [0, 30_000, 59_999, 60_000].map((nowMillis) => given("a", "c", 8, { nowMillis }))
-    const { verdicts } = watch(looks, patient)
+    const views = [0, 30_000, 59_999, 60_000].map((nowMillis) => given("a", "c", 8, { nowMillis }))
+    const { verdicts } = watch(views, patient)
     assert.deepStrictEqual(verdicts.map(targetOf), [undefined, undefined, undefined, "c"])
   })
   it("leaves a draining node for its place, else for the fastest", () => {

@@ -243,7 +243,7 @@ describe("quorumLatency: every no has its reason", () => {
     assert.isBelow(score(0, "healed"), score(1, "healed"))
     assert.deepInclude(reasonOf(first(view)), { _tag: "gainTooSmall", best: "b", gainMillis: -20 })
   })
-  it("notPersistent, then settling is over, then it goes: three looks and a minute", () => {
+  it("notPersistent, then settling is over, then it goes: three evaluations and a minute", () => {
     const { verdicts } = watch([0, 20_000, 40_000, 59_999, 60_000].map((now) => at(far, now)))
     assert.deepStrictEqual(
       verdicts.map((verdict) => reasonOf(verdict)?._tag ?? verdict._tag),
@@ -376,12 +376,12 @@ describe("quorumLatency: what else counts", () => {
     })
   })
   it("noise between equals does not make the wish fickle", () => {
-    const noisy = Array.from({ length: 12 }, (_, look) =>
+    const noisy = Array.from({ length: 12 }, (_, round) =>
       viewOf(
         farIds,
-        farRtts.map((row, a) => row.map((millis, b) => millis * (1 + 0.01 * Math.sin(7 * look + 3 * (a + b))))),
+        farRtts.map((row, a) => row.map((millis, b) => millis * (1 + 0.01 * Math.sin(7 * round + 3 * (a + b))))),
         "far",
-        { nowMillis: look * 30_000 }
+        { nowMillis: round * 30_000 }
       )
     )
     const targets = watch(noisy).verdicts.map((verdict) => targetOf(verdict))

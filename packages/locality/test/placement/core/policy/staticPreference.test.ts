@@ -5,8 +5,8 @@ import { unguarded } from "../../../../src/placement/core/transfer/transferGuard
 import { changeVoter, eager, farIds, farRtts, patient, reasonOf, viewOf } from "../../../support/quorumViews.ts"
 
 const limits = { ...eager, preference: ["n3", "n2"] }
-const decide = (view: Parameters<typeof staticPreference>[1], patience = limits) =>
-  staticPreference(unguarded, view, patience)[1]
+const decide = (view: Parameters<typeof staticPreference>[1], given = limits) =>
+  staticPreference(unguarded, view, given)[1]
 
 describe("staticPreference", () => {
   it("the most preferred voter that may lead does, wherever it sits", () => {

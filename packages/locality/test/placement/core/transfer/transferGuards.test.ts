@@ -82,8 +82,8 @@ describe("transferGuards", () => {
       fc.property(fc.array(fc.boolean(), { minLength: 400, maxLength: 400 }), (ends) => {
         let state = seeLeadership(unguarded, "a", 1, 0)
         const made: Array<number> = []
-        for (const [look, moved] of ends.entries()) {
-          const nowMillis = look * 90_000
+        for (const [pass, moved] of ends.entries()) {
+          const nowMillis = pass * 90_000
           state = recordWish(state, "b", nowMillis)
           if (wait(state, nowMillis) !== undefined) continue
           made.push(nowMillis)

@@ -22,10 +22,10 @@ const addressUnreachable = rule({
   code: "check.addressUnreachable",
   level: "problem",
   detect: ({ members, unanswered }: ExpectationFacts) => {
-    const silent = unanswered.filter(({ isOfOtherCluster }) => isOfOtherCluster !== true)
-    return silent.length <= members.filter(isUnlocated).length
+    const unreachable = unanswered.filter(({ isOfOtherCluster }) => isOfOtherCluster !== true)
+    return unreachable.length <= members.filter(isUnlocated).length
       ? []
-      : silent.map(({ address, detail }) => ({ members: [], subject: address, detail }))
+      : unreachable.map(({ address, detail }) => ({ members: [], subject: address, detail }))
   },
   summary: ({ subject }) => `the given address ${subject} cannot be read, and belongs to no known member`,
   remedy: ({ detail }) => detail,

@@ -7,7 +7,7 @@ import { groupsThat } from "../groupState.ts"
 import type { SharedFacts } from "../sharedFacts.ts"
 import { groupNames, takesPart, votersOf } from "../survival.ts"
 
-/** Groups that fail because of the same copies. `group` stands for them all. */
+/** Groups that fail because of the same replicas. `group` stands for them all. */
 interface Stopped {
   readonly members: ReadonlyArray<string>
   readonly copies: ReadonlyArray<ReplicaCopy>
@@ -35,7 +35,8 @@ const have = (groups: ReadonlyArray<ReplicaGroup>): string =>
 
 /** Voters that run may have a quorum of their own, beside which a forced recovery would start a second one. */
 const recoveryOf = ({ group }: Stopped): string | undefined =>
-  group.recovery !== undefined && votersOf(group).every((copy) => takesPart(group, copy) || copy.state === "cutOff")
+  group.recovery !== undefined &&
+  votersOf(group).every((replica) => takesPart(group, replica) || replica.state === "cutOff")
     ? "they run, so check their logs, and the network to them"
     : group.recovery
 
@@ -57,11 +58,12 @@ const noQuorum = rule({
   code: "group.noQuorum",
   level: "outage",
   detect: (facts: SharedFacts) =>
-    byCulprits(groupsThat("noQuorum", facts), (group) => votersOf(group).filter((copy) => !takesPart(group, copy))).map(
-      (found) =>
-        found.groups.every(({ isForFailOver }) => isForFailOver === true)
-          ? Object.assign(found, { level: "problem" as const })
-          : found
+    byCulprits(groupsThat("noQuorum", facts), (group) =>
+      votersOf(group).filter((replica) => !takesPart(group, replica))
+    ).map((found) =>
+      found.groups.every(({ isForFailOver }) => isForFailOver === true)
+        ? Object.assign(found, { level: "problem" as const })
+        : found
     ),
   summary: ({ copies, groups }, { reading }) => `${have(groups)} no quorum: ${absence(reading, copies)}`,
   remedy: recoveryOf,

@@ -10,7 +10,7 @@ import { type FailureDomain, failureDomains, groupNames, lossOf, placeOf, voters
 
 /**
  * The domains whose loss would stop groups that could, or could not, be arranged better. It judges the layout, as if
- * every copy were up.
+ * every replica were up.
  */
 const exposures = ({ groups, reading }: SharedFacts, kind: FailureDomain["kind"], isAvoidable: boolean) => {
   // A zone with the members of one host would only repeat that host's finding.
@@ -81,7 +81,7 @@ export const layoutRules = [badLayout, singlePointOfFailure].flatMap((ruleFor) =
 
 const asIfHealthy = (group: ReplicaGroup): ReplicaGroup => ({
   ...group,
-  copies: group.copies.map((copy) => ({ ...copy, state: "current" }))
+  copies: group.copies.map((replica) => ({ ...replica, state: "current" }))
 })
 
 const describeLoss = (
@@ -103,7 +103,7 @@ const describeLoss = (
 }
 
 /**
- * Whether a group's candidates allow a layout, with as many copies as it has now, that survives the loss of any one
+ * Whether a group's candidates allow a layout, with as many replicas as it has now, that survives the loss of any one
  * host or zone.
  */
 const improvable = ({ groups, members }: EngineReading, kind: FailureDomain["kind"]) => {

@@ -20,12 +20,12 @@ export const unreadGroups = (view: ClusterView, node: string, isAlive: boolean):
   if (cut !== undefined) return [{ ...unread, stays: `${node} may lead further groups, because ${cut.unlisted}` }]
   const failure = beside.length === 0 && isAlive && view.groups.length > 0 ? view.unread?.get(node) : undefined
   const led = new Set(view.groups.filter(({ leader }) => leader !== undefined).map(({ name }) => name))
-  const [detail = failure] = beside.flatMap((observation) => troublesOf(observation, led))
+  const [detail = failure] = beside.flatMap((observation) => problemsOf(observation, led))
   return detail === undefined ? [] : [{ ...unread, waitsFor: `what ${node} leads cannot be read; ${detail}` }]
 }
 
 /** A group that cannot be read here matters only if no other agent knows its leader. */
-const troublesOf = ({ groups, trouble }: AgentObservation, led: ReadonlySet<string>): ReadonlyArray<string> => {
+const problemsOf = ({ groups, trouble }: AgentObservation, led: ReadonlySet<string>): ReadonlyArray<string> => {
   if (groups.length === 0) return trouble === undefined || trouble.kind === "Unavailable" ? [] : [trouble.detail]
   return groups.flatMap(({ awake, group, self, trouble }) => {
     const isRunning = self === undefined ? trouble?.kind !== "Unavailable" : awake === true

@@ -139,15 +139,15 @@ const markAwake = Effect.fnUntraced(function* (
   engine: ConsensusGroups["Service"],
   groups: ReadonlyArray<GroupObservation>
 ) {
-  const silent = new Map<string, { readonly group: string; readonly id: string }>()
+  const failing = new Map<string, { readonly group: string; readonly id: string }>()
   for (const observation of groups) {
     const replica = observation.trouble && ownReplica(observation)
-    if (replica !== undefined) silent.set(replicaKey(replica), { group: observation.group, id: replica.id })
+    if (replica !== undefined) failing.set(replicaKey(replica), { group: observation.group, id: replica.id })
   }
-  if (silent.size === 0) return groups
+  if (failing.size === 0) return groups
   const awake = new Set<string>()
   yield* Effect.forEach(
-    silent,
+    failing,
     ([key, { group, id }]) =>
       Effect.map(Effect.timeoutOption(Effect.result(engine.probe(group, id)), wakeTimeout), (answer) => {
         if (Option.isSome(answer) && Result.isSuccess(answer.value)) awake.add(key)

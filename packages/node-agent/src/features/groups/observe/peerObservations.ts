@@ -127,7 +127,7 @@ export const followPeers = Effect.gen(function* () {
     collect: Effect.fnUntraced(function* (asking: Asking) {
       const [observations, away] = yield* Effect.all([observe(asking), findGone], { concurrency: 2 })
       const members = yield* membership.members
-      const gone = [...away, ...refusingAgents(members, refusals), ...silentAgents(members, observations, places)]
+      const gone = [...away, ...refusingAgents(members, refusals), ...unresponsiveAgents(members, observations, places)]
       return { observations, gone, unread }
     }),
     /** Asks now, whatever is cached, for what each agent has read last. */
@@ -197,7 +197,7 @@ const isTaken = (members: ReadonlyArray<Member>, address: string | undefined): b
  * Suspected members that used to send observations and have stopped. They are treated as dead long before membership
  * confirms it.
  */
-const silentAgents = (
+const unresponsiveAgents = (
   members: ReadonlyArray<Member>,
   observations: ReadonlyArray<AgentObservation>,
   places: ReadonlyMap<string, ReadonlyArray<string>>

@@ -17,7 +17,7 @@ export const mergeGroups = (own: GroupsReport, { answers, missing }: OthersAnswe
     }
   const beside = new Map(own.groups.map(({ group, self }) => [group, self]))
   const { error, ...head } = own
-  // What others know makes up for an engine node that is silent here.
+  // What others know makes up for an engine node that does not respond to this agent.
   const isAlone = answers.length === 0
   const reasons = [isAlone ? undefined : error, ...[own, ...answers].map((one) => one.missing), missing].filter(
     (reason) => reason !== undefined

@@ -2,20 +2,28 @@
  * The engine's groups as placement gets them. It decides only about those that are this agent's, and its transfers go
  * through the executor.
  */
-import { ConsensusError, ConsensusGroups, type EngineAbilities, type GroupStatus, NotEligible, type StepDown, type TransferOutcome } from "@coterie/election"
+import {
+  ConsensusError,
+  ConsensusGroups,
+  type EngineAbilities,
+  type GroupStatus,
+  NotEligible,
+  type StepDown,
+  type TransferOutcome
+} from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
-import { type Duration, Effect, Function, Schedule } from "effect"
 import type { Decided } from "@coterie/rebalancer"
+import { type Duration, Effect, Function, Schedule } from "effect"
 
 import { EngineHealth } from "../../../engines/EngineHealth.ts"
-import { decidesHere } from "../../groups/core/colocation.ts"
-import { checkReading, executor } from "../../groups/executor.ts"
-import { endingOf } from "../../groups/transfer/recentTransfers.ts"
-import { makeDataReading } from "./dataReading.ts"
 import { Health } from "../../../Health.ts"
 import { pinnedReplica } from "../../drain/core/pins.ts"
 import { Overrides } from "../../drain/Overrides.ts"
+import { decidesHere } from "../../groups/core/colocation.ts"
+import { checkReading, executor } from "../../groups/executor.ts"
 import type { LeaderCause } from "../../groups/history/LeaderChange.ts"
+import { endingOf } from "../../groups/transfer/recentTransfers.ts"
+import { makeDataReading } from "./dataReading.ts"
 
 /** No replica has this id. */
 const nowhere = ""

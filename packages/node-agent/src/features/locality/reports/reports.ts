@@ -131,7 +131,7 @@ export const localityPlanReport = Effect.fnUntraced(function* (
 })
 
 /** Stands for all unreachable voters of a group. It cannot clash with a node id, because ids have no spaces. */
-const silentName = "silent voters"
+const unreachableName = "silent voters"
 
 /**
  * Adjusts the plans to the engine's current state, because the planner's last evaluation may be minutes old.
@@ -150,8 +150,8 @@ const currentPlans = Effect.fnUntraced(function* (
   const degraded = groups.filter((view) => plans.has(view.name) && absentVoters(view).length > 0)
   // Groups on the same nodes share one run of the planner.
   for (const same of Map.groupBy(degraded, (view) => JSON.stringify(absentVoters(view))).values()) {
-    const known = [...nodes, { name: silentName, replicas: same.slice(0, 1).flatMap(absentVoters) }]
-    const down = `${silentName} down`
+    const known = [...nodes, { name: unreachableName, replicas: same.slice(0, 1).flatMap(absentVoters) }]
+    const down = `${unreachableName} down`
     const now = byGroup(yield* locality.plan([down], known))
     const then = byGroup(yield* locality.plan([down, ...assumptions], known))
     for (const { name: group } of same) {

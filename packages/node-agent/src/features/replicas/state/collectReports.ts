@@ -19,7 +19,7 @@ import { type GroupReport, groupReportsOf, type NodeFacts } from "./core/Cluster
 /** What the coordinator has heard from one member. */
 export interface Contact extends NodeFacts {
   /** `lacksFeature`: it is an agent without `replicas`, another kind of process, or still starting. */
-  readonly state: "responds" | "silent" | "lacksFeature"
+  readonly state: "responds" | "unreachable" | "lacksFeature"
   /** Undefined until it has reported. */
   readonly version?: Version | undefined
   readonly groupReports?: ReadonlyMap<string, GroupReport> | undefined
@@ -29,7 +29,7 @@ export interface Contact extends NodeFacts {
 export interface Reports {
   /** Has an entry for each member that was asked, and has not died since. */
   readonly contacts: ReadonlyMap<string, Contact>
-  /** Has the node look at its replicas and the group again. */
+  /** Makes the node read its replicas and the group again. */
   refresh(node: string, group: string): Effect.Effect<void>
   /** Has the node change its records. Its next report shows whether it has. */
   assign(node: string, assignments: ReadonlyArray<Assignment>): Effect.Effect<void>
@@ -69,7 +69,7 @@ export const collectReports = Effect.fnUntraced(function* (options: CollectOptio
     const after =
       reply._tag === "Success"
         ? heard(node, before, reply.success)
-        : ({ ...before, state: reply.failure.reason === "no_answer" ? "lacksFeature" : "silent" } as const)
+        : ({ ...before, state: reply.failure.reason === "no_answer" ? "lacksFeature" : "unreachable" } as const)
     contacts.set(node, after)
     const isNews = after.version !== before?.version || String(after.profiles) !== String(before?.profiles)
     if (after.state !== before?.state || isNews || problemsOf(after) !== problemsOf(before)) yield* onChange

@@ -22,7 +22,7 @@ type Groups = ReadonlyArray<string>
 
 /** Returns the `readRecent` of a platform's reader. Each group has the whole timeout. */
 export const inspectInTurn = (session: () => EngineSession) => {
-  const turn = Semaphore.makeUnsafe(1)
+  const lock = Semaphore.makeUnsafe(1)
   return Effect.fnUntraced(function* (maxAgeNow: InspectOptions["maxAge"]) {
     const askedAtMillis = yield* monotonicMillis
     const inspect = Effect.fnUntraced(function* (selection: Pick<InspectOptions, "groups">) {
@@ -37,7 +37,7 @@ export const inspectInTurn = (session: () => EngineSession) => {
     if ((yield* list).length <= groupsAtOnceMax) return yield* inspect({})
     const inspectOne = (group: string, beside: Groups = []) =>
       Effect.map(inspect({ groups: [group, ...beside] }), (reading) => onlyOf(reading, [group]))
-    const parts = yield* turn.withPermit(inspectEach(list, inspectOne))
+    const parts = yield* lock.withPermit(inspectEach(list, inspectOne))
     const whole = joinReadings(parts, [], { nodes: new Set(), empty: [], blind: [] })
     // One group may have been inspected several times.
     return {

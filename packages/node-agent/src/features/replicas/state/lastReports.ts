@@ -73,13 +73,14 @@ export const makeLastReports = (nodes: NodeCalls) => {
     return entry.lock.withPermit(get)
   }
   /**
-   * The node's report after it has listed its replicas again, and has tried to read one that is silent. If that replica
-   * hangs, the request times out although the node is well. So it takes no lock, and a second request gets the report.
+   * The node's report after it has listed its replicas again, and has tried to read one that is unreachable. If that
+   * replica hangs, the request times out although the node is well. So it takes no lock, and a second request gets the
+   * report.
    */
-  const reportAfterSilence = (node: string, group: string) =>
+  const reportAfterProbe = (node: string, group: string) =>
     Effect.flatMap(ask(node, group), () => reportOf(node, () => ({ maxAgeMillis: 0 })))
   /** The group's replicas in all reports that this agent has, however old they are. */
   const replicasOf = (group: string) =>
     [...entries.values()].flatMap(({ last }) => last.groupReports.get(group)?.replicas ?? [])
-  return { reportAfterSilence, reportOf, replicasOf, lastOf: (node: string) => entries.get(node)?.last }
+  return { reportAfterProbe, reportOf, replicasOf, lastOf: (node: string) => entries.get(node)?.last }
 }

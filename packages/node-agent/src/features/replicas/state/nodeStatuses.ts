@@ -52,7 +52,7 @@ const pendingFailure = (backoff: Backoff | undefined, now: number): NodeStatus["
     : { problem: backoff.problem, atMillis: backoff.untilMillis - backoff.forMillis }
 
 const asHeard = (member: Member, { backoffs, contacts, now }: Known) => {
-  const contact: Contact = contacts.get(member.id) ?? { state: "silent" }
+  const contact: Contact = contacts.get(member.id) ?? { state: "unreachable" }
   const { groupReports = nothing, keepsRecords, problem, state } = contact
   const known = {
     isListed: state !== "lacksFeature",

@@ -55,7 +55,7 @@ interface ReadingHooks extends Pick<InspectOptions, "isFileDamaged"> {
  */
 export const readPlatform = Effect.fnUntraced(function* (
   engine: OpenEngine,
-  { reportAfterSilence, reportOf }: LastReports,
+  { reportAfterProbe, reportOf }: LastReports,
   health: ReadingHooks
 ) {
   if (engine.session().inspect === undefined) return
@@ -81,8 +81,8 @@ export const readPlatform = Effect.fnUntraced(function* (
     const reports = new Map(answers.map(({ agent, value }) => [agent, value]))
     let unread = groupsIn(reportedGroups(reports), scope, nodes)
     const parts: Array<EngineReading> = []
-    for (let turn = 0; turn < readersMax && unread.length > 0; turn++) {
-      parts.push(...(yield* askReaders(unread, turn, isThorough, ask)))
+    for (let attempt = 0; attempt < readersMax && unread.length > 0; attempt++) {
+      parts.push(...(yield* askReaders(unread, attempt, isThorough, ask)))
       const read = new Set(parts.flatMap(({ groups }) => groups.map(driverIdOf)))
       unread = unread.filter(({ group }) => !read.has(group))
     }
@@ -108,9 +108,9 @@ export const readPlatform = Effect.fnUntraced(function* (
       const replicasIn = ({ groupReports }: LastReport) =>
         [...groupReports.values()].flatMap((one) => one.replicas.filter(({ name }) => name === member.name))
       const known = yield* reportOf(node, (last) => ({ maxAgeMillis: last.responds ? 1000 : 10_000 }))
-      // A report in which the replica still responds is older than its stop, so the node must look again.
+      // A report in which the replica still responds is older than its stop, so the node must probe it again.
       const group = known.responds ? replicasIn(known).find(({ view }) => view !== undefined)?.group : undefined
-      const report = group === undefined ? known : yield* reportAfterSilence(node, group)
+      const report = group === undefined ? known : yield* reportAfterProbe(node, group)
       const hold = report.responds ? holdOfReplicas(replicasIn(report)) : undefined
       return hold === undefined ? member : { ...member, hold }
     })
@@ -135,11 +135,11 @@ type Ask = (
 
 const askReaders = Effect.fnUntraced(function* (
   groups: ReadonlyArray<ReportedGroup>,
-  turn: number,
+  attempt: number,
   readsData: boolean,
   ask: Ask
 ) {
-  const byReader = Map.groupBy(groups, ({ readers }) => readers[turn])
+  const byReader = Map.groupBy(groups, ({ readers }) => readers[attempt])
   const requests = [...byReader].flatMap(([reader, own]) =>
     reader === undefined
       ? []

@@ -5,7 +5,10 @@ import { fewOf, findingKey } from "@coterie/election/rules"
 import { advertisedHost, joinHosts } from "../../../engines/core/hosts.ts"
 import { titleOf } from "../../../engines/core/leadership.ts"
 
-/** The members whose silence may be due to the way from here. One that loads, or is of another cluster, has answered. */
+/**
+ * The members that may be unreachable only from here. A member that is loading, or is in another cluster, has
+ * responded.
+ */
 export const unreachedMembers = ({ members }: EngineReading): ReadonlyArray<EngineMember> =>
   members.filter(
     ({ isReachedByPeers, silence }) =>
@@ -14,7 +17,7 @@ export const unreachedMembers = ({ members }: EngineReading): ReadonlyArray<Engi
 
 /**
  * `theirs` holds, by member, the reading of the agent beside it. A member that answers there is taken from there, with
- * its copies and findings.
+ * its replicas and findings.
  */
 export const mergeReadings = (own: EngineReading, theirs: ReadonlyMap<string, EngineReading>): EngineReading => {
   const sources = new Map(
@@ -64,9 +67,9 @@ const mergeGroup = (own: ReplicaGroup, seenBy: (member: string) => ReplicaGroup 
   const leader = own.leader ?? own.copies.map(({ member }) => seenBy(member)?.leader).find((name) => name !== undefined)
   const copies = own.copies.map((ours): ReplicaCopy => {
     const source = seenBy(ours.member) ?? own
-    const copy = source.copies.find(({ member }) => member === ours.member) ?? ours
-    if (source.leader === leader || copy.state === "down") return copy
-    return Object.assign({}, copy, { state: "cutOff" as const, follows: source.leader })
+    const replica = source.copies.find(({ member }) => member === ours.member) ?? ours
+    if (source.leader === leader || replica.state === "down") return replica
+    return Object.assign({}, replica, { state: "cutOff" as const, follows: source.leader })
   })
   return { ...own, leader, copies }
 }
@@ -74,8 +77,8 @@ const mergeGroup = (own: ReplicaGroup, seenBy: (member: string) => ReplicaGroup 
 /** These members run, as their agents say, but nothing else is known about them. */
 export const withUncheckedMembers = (reading: EngineReading, names: ReadonlyArray<string>): EngineReading => {
   if (names.length === 0) return reading
-  const unknown = (copy: ReplicaCopy): ReplicaCopy =>
-    names.includes(copy.member) && copy.state === "down" ? { ...copy, state: "unknown" } : copy
+  const unknown = (replica: ReplicaCopy): ReplicaCopy =>
+    names.includes(replica.member) && replica.state === "down" ? { ...replica, state: "unknown" } : replica
   return {
     ...reading,
     members: reading.members.map((member) =>

@@ -185,7 +185,7 @@ describe("the verdict on a store", () => {
     assert.deepStrictEqual(codes(["agent.rejected"]), ["agent.noLeader", "agent.rejectsUs"])
   })
 
-  it("reports the agents beside a silent node once that silence is muted", () => {
+  it("reports the agents beside an unreachable node once its finding is muted", () => {
     const views = [
       situation([observation("n1"), observation("n2"), blind("n3")]),
       situation([observation("n1"), observation("n2")], { away: [gone("n3")], asked: { n3: false } })

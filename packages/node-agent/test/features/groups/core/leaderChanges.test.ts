@@ -34,7 +34,7 @@ describe("the cause of a change", () => {
 })
 
 describe("news of the store's leaders", () => {
-  it("are none at the first look, nor while nothing changes", () => {
+  it("are none at the first poll, nor while nothing changes", () => {
     assert.deepStrictEqual(news(leadersOf([]), led({ a: "n1" })), [])
     assert.deepStrictEqual(news(leadersOf(led({ a: "n1" })), led({ a: "n1" })), [])
   })

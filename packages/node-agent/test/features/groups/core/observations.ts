@@ -28,7 +28,7 @@ export const observation = (
   ]
 })
 
-/** What the agent sees while its engine node is silent. */
+/** What the agent sees while its engine node is unreachable. */
 export const blind = (agent: string, kind = "Unavailable", group: Partial<GroupObservation> = {}): AgentObservation =>
   observation(agent, agent, {
     trouble: { kind, detail: kind === "TimedOut" ? "no answer within 2000 ms" : "connection refused" },

@@ -15,18 +15,18 @@ const hinting = { ...observation("n2"), hints: true }
 const ages = (isReadSingly) => [1, 45, 100, 1000].map((groups) => backgroundAgeMillis({ groups, isReadSingly }))
 
 describe("the watch over the store", () => {
-  it("looks at once after news, and confirms a trouble two heartbeats later", () => {
+  it("polls at once after news, and confirms a problem two heartbeats later", () => {
     assert.deepStrictEqual(rest(false), { leastMillis: 20, mostMillis: 10_000 })
     assert.deepStrictEqual(rest(true), { leastMillis: 2000, mostMillis: 2000 })
   })
 
-  it("takes its usual rest after five early looks", () => {
+  it("takes its usual rest after five early polls", () => {
     assert.strictEqual(countEarlyChecks(size, 4, 2000), 5)
     assert.strictEqual(countEarlyChecks(size, 5, 10_000), 0)
     assert.strictEqual(restAfterCheck(size, { earlyChecks: 5, hasNewProblem: true }).leastMillis, 10_000)
   })
 
-  it("keeps no observations while an agent is silent or promises no hints", () => {
+  it("keeps no observations while an agent is unreachable or promises no hints", () => {
     assert.strictEqual(keptMillis([hinting], 1, 0), 10_000)
     assert.strictEqual(keptMillis([hinting], 2, 0), 0)
     assert.strictEqual(keptMillis([hinting, observation("n3")], 2, 0), 0)
@@ -42,7 +42,7 @@ describe("the watch over the store", () => {
     assert.deepStrictEqual(ages(false), [1000, 1000, 2000, 20_000])
   })
 
-  it("takes a new leader or a silent engine for news, but not a write", () => {
+  it("takes a new leader or an unreachable engine for news, but not a write", () => {
     const gist = gistOf(observation("n1"))
     assert.strictEqual(gistOf(observation("n1", "n1", { applied: 9, costs: { n1: 2 } })), gist)
     assert.notStrictEqual(gistOf(observation("n1", "n1", { leader: "n2" })), gist)

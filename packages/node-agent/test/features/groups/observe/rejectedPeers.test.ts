@@ -8,7 +8,7 @@ import type { Status } from "../../../../src/runtime/status/Status.ts"
 import { findTroubles } from "../../../builtIn.ts"
 import { eventually, makeSwimFleet } from "../../../swimFleet.ts"
 
-/** Waits until each names exactly these troubles. */
+/** Waits until each names exactly these problems. */
 const say = (all: ReadonlyArray<Context.Context<Status>>, ...sentences: ReadonlyArray<string>) =>
   Effect.forEach(all, (one) =>
     eventually(findTroubles(one), (problems) => JSON.stringify(problems) === JSON.stringify(sentences))

@@ -8,7 +8,7 @@ import { eager, type Fleet, type FleetOptions, startFleet } from "../../../cli/l
 
 interface Case {
   readonly options?: FleetOptions
-  /** What happens before the question; default one look. */
+  /** What happens before the question; default one pass. */
   readonly before: (fleet: Fleet) => Effect.Effect<unknown, unknown>
   /** Beside which node it is asked; default `far`. */
   readonly node?: string

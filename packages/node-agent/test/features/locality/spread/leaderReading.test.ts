@@ -7,7 +7,7 @@ const undecided = { drained: new Set<string>(), kept: new Map<string, string>() 
 const unread: LogEnds = new Map()
 
 /** A store whose leader has written so much by then. */
-const look = (seenAtMillis: number, applied: number) =>
+const poll = (seenAtMillis: number, applied: number) =>
   situation([{ ...observation("n1", "n1", { applied }), seenAtMillis }, observation("n2", "n2", { applied: 1 })])
 
 describe("what the planner of leaders reads", () => {
@@ -26,9 +26,9 @@ describe("what the planner of leaders reads", () => {
     ])
   })
 
-  it("counts what the leader has written since the last look", () => {
-    const { ends } = leaderReading(look(1000, 500), { before: unread, ...undecided })
-    const { reading } = leaderReading(look(31_000, 800), { before: ends, ...undecided })
+  it("counts what the leader has written since the last poll", () => {
+    const { ends } = leaderReading(poll(1000, 500), { before: unread, ...undecided })
+    const { reading } = leaderReading(poll(31_000, 800), { before: ends, ...undecided })
     assert.strictEqual(reading.groups[0]?.writes, 10)
   })
 

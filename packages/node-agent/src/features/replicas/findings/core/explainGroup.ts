@@ -44,7 +44,7 @@ export const explainGroup = (group: CoordinatedGroup, round: Round): ReadonlyArr
       : `it should have ${plural(wanted, "voter")}, and ${working} ${working === 1 ? "responds" : "respond"}`,
     ...(outage === undefined ? [] : [outage]),
     ...voters.flatMap((one) => (one.health && isNotable(one.health) ? describeHealth(one.name, one.health) : [])),
-    ...voters.filter(({ isUp }) => !isUp).map((voter) => explainSilence(voter, group, round)),
+    ...voters.filter(({ isUp }) => !isUp).map((voter) => explainUnreachable(voter, group, round)),
     ...group.replicas.flatMap((one) =>
       one.isRunning || one.problem === undefined ? [] : `${one.name} is not running: ${one.problem}`
     ),
@@ -111,7 +111,7 @@ const asReported = (name: string, { replicas }: CoordinatedGroup, { nodes }: Rou
   return `${name} responds, and ${replica.follows === undefined ? "has no leader" : `follows ${replica.follows}`}`
 }
 
-const explainSilence = (
+const explainUnreachable = (
   { isDead, name, node = name }: CoordinatedGroup["voters"][number],
   group: CoordinatedGroup,
   round: Round
@@ -120,19 +120,19 @@ const explainSilence = (
   const { now, cluster } = round
   if (identity?.discarded.includes(name) === true)
     return `${name} is discarded, and leaves once its successor has a place`
-  const silence = `${name} has been unreachable for ${shortDuration(now - (progress?.silentSince.get(name) ?? now))}`
+  const unreachable = `${name} has been unreachable for ${shortDuration(now - (progress?.silentSince.get(name) ?? now))}`
   const replaceAfter = shortDuration(cluster.replaceMillis)
   if (cluster.nodes.get(node)?.hasTurn === true)
-    return `${silence}, and is not replaced during its restart; if that has stopped, run coterie restart --cancel`
-  if (isDead) return `${silence}, and counts as dead`
+    return `${unreachable}, and is not replaced during its restart; if that has stopped, run coterie restart --cancel`
+  if (isDead) return `${unreachable}, and counts as dead`
   if (group.replicas.some((one) => one.name === name && one.isBroken === true && isOnProbation(one)))
     return `${name} has broken like the replica that it replaced; fix the cause, and run ${discardLine(group, name)}`
   if (group.conflicts.has(name)) return `${name} is quarantined, and is replaced after ${replaceAfter}`
   if (stoppedVoter({ ...group, voters: group.voters.filter((voter) => voter.name === name) }, round) === undefined)
-    return `${silence}; it is replaced after ${replaceAfter} if its node is dead or drained, or it is broken`
+    return `${unreachable}; it is replaced after ${replaceAfter} if its node is dead or drained, or it is broken`
   const moved = movedVoter(group)
   const cause = moved?.name === name ? moved.why : "its node is up"
-  return `${silence}, and ${cause}; ${restartAdvice(group, name)}`
+  return `${unreachable}, and ${cause}; ${restartAdvice(group, name)}`
 }
 
 const explainMoves = (group: CoordinatedGroup, round: Round): ReadonlyArray<string> => {

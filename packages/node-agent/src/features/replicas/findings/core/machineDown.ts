@@ -64,11 +64,11 @@ export const deadMachines = (round: Round): ReadonlyArray<Finding> => {
 
 /** Without a coordinator, only membership and the engine's findings show a dead machine. */
 export const deadMachinesIn = (gone: ReadonlySet<string>, findings: ReadonlyArray<Finding>): ReadonlyArray<Finding> => {
-  const silent = findings.flatMap(({ code, members }) => (code === "member.silent" ? members : []))
+  const unreachable = findings.flatMap(({ code, members }) => (code === "member.silent" ? members : []))
   const running = new Set(findings.flatMap(({ code, subject }) => (code === "agent.missing" ? subject : [])))
   const remedy = "start it; nothing is repaired until the agents have a coordinator"
   return machineDown.find(
-    [...Map.groupBy(silent, (name) => nodeOfReplica(name, gone) ?? "")]
+    [...Map.groupBy(unreachable, (name) => nodeOfReplica(name, gone) ?? "")]
       .filter(([node]) => gone.has(node) && !running.has(node))
       .map(([subject, members]) => ({
         subject,

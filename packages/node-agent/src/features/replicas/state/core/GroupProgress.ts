@@ -114,7 +114,7 @@ export const afterStep = (
   const isNewlyDone = isDone && !(isRepeat && before.wasDone)
   return {
     reading,
-    ...silences(before ?? inherited, reading, now),
+    ...unreachableTimes(before ?? inherited, reading, now),
     kind,
     step,
     summary,
@@ -143,14 +143,14 @@ const stepOf = ({ host, kind, moving, reading, sent }: StepResult): Step => {
 
 const stepKey = ({ action, kind, stage, subject }: Step) => [kind, action, subject, stage].join(" ")
 
-const silences = (before: Silences | undefined, reading: GroupProgress["reading"], now: number) => {
+const unreachableTimes = (before: Silences | undefined, reading: GroupProgress["reading"], now: number) => {
   const known = before !== undefined && now - before.readAt <= gapMillisMax ? before : undefined
   if (reading === undefined)
     return { readAt: known?.readAt ?? now, silentSince: known?.silentSince ?? new Map<string, number>() }
-  const silent = reading.members.filter(({ answers }) => !answers)
+  const unreachable = reading.members.filter(({ answers }) => !answers)
   return {
     readAt: now,
-    silentSince: new Map(silent.map(({ name }) => [name, known?.silentSince.get(name) ?? now]))
+    silentSince: new Map(unreachable.map(({ name }) => [name, known?.silentSince.get(name) ?? now]))
   }
 }
 

@@ -4,18 +4,27 @@ import { type HostedReplica, nodeOfReplica, type ReplicaIntent } from "@coterie/
 import { areSame, latestOf } from "../../model/core/identity.ts"
 import { classifyReplica } from "../../model/core/lifecycle/classifyReplica.ts"
 import { isOnProbation } from "../../model/core/lifecycle/codec.ts"
+import { conflictOf, foreignIdOf } from "../../model/core/lifecycle/conflicts.ts"
 import { mayDelete } from "../../model/core/lifecycle/mayDelete.ts"
 import { isLeftBehind } from "../../model/core/lifecycle/mustStop.ts"
+import type { Reason } from "../../model/core/lifecycle/Reason.ts"
 import { type CoordinatedState, isKept, type ReportedReplica } from "../../model/core/lifecycle/ReplicaState.ts"
 import type { LocalView } from "../../model/nodeCalls.ts"
+import type { GroupIdentity } from "../../model/records.ts"
 import type { GroupSpec } from "../../model/RegistryEntry.ts"
 import type { Overview, ReplicaHealth } from "../../model/responses.ts"
-import { type ClusterState, type GroupReport, groupThatLists, healthIn, mayExist, nodeOfMember, type NodeStatus, responds } from "./ClusterState.ts"
+import {
+  type ClusterState,
+  type GroupReport,
+  groupThatLists,
+  healthIn,
+  mayExist,
+  nodeOfMember,
+  type NodeStatus,
+  responds
+} from "./ClusterState.ts"
 import type { GroupProgress } from "./GroupProgress.ts"
 import { hasHostFault } from "./hostFaults.ts"
-import { conflictOf, foreignIdOf } from "../../model/core/lifecycle/conflicts.ts"
-import type { Reason } from "../../model/core/lifecycle/Reason.ts"
-import type { GroupIdentity } from "../../model/records.ts"
 
 export interface MemberStatus {
   readonly name: string
@@ -256,13 +265,13 @@ const isReplaceable = (
   const progress = progressByGroup.get(group)
   const since = progress?.silentSince.get(name)
   if (progress === undefined || since === undefined) return false
-  const silentMillis = progress.readAt - since
+  const unreachableMillis = progress.readAt - since
   const host = nodes.get(node)
-  if (host === undefined) return silentMillis >= replaceMillis
+  if (host === undefined) return unreachableMillis >= replaceMillis
   const replica = host.groupReports.get(group)?.replicas.find((one) => one.name === name)
   const isGone = hasLost(host, replica, isQuarantined) || (entries?.has(group) === true && hasHostFault(host))
   const limit = host.isWrittenOff ? Math.min(writtenOffMillis, replaceMillis) : replaceMillis
-  return isGone && !host.hasTurn && silentMillis >= limit
+  return isGone && !host.hasTurn && unreachableMillis >= limit
 }
 
 const hasLost = (host: NodeStatus, replica: ReportedReplica | undefined, isQuarantined: boolean): boolean =>

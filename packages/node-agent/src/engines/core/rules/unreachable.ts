@@ -9,9 +9,9 @@ import type { SharedFacts } from "../sharedFacts.ts"
 import { groupNames, survives, takesPart, votersOf } from "../survival.ts"
 
 type Explanation = Pick<Finding, "remedy" | "summary">
-type Silent = EngineMember & { readonly at: string; readonly detail: string; readonly hasQuorum: boolean }
+type UnreachableMember = EngineMember & { readonly at: string; readonly detail: string; readonly hasQuorum: boolean }
 
-const explanations: Readonly<Record<SilenceCause, (member: Silent) => Explanation>> = {
+const explanations: Readonly<Record<SilenceCause, (member: UnreachableMember) => Explanation>> = {
   refused: ({ at, isReachedByPeers, name, silence }) =>
     isReachedByPeers === true
       ? {
@@ -72,18 +72,18 @@ const peersSay = (isReached: boolean | undefined): string => {
 }
 
 /** An engine's own finding with a `cause` takes its place. */
-export const silent = rule({
+export const unreachable = rule({
   code: "member.silent",
   // While a member loads, its clients fail, so even a short wait is no "ok".
   level: "problem",
   detect: (facts: SharedFacts) =>
     facts.reading.members.flatMap((member) =>
-      member.silence !== undefined && facts.silent.has(member.name)
+      member.silence !== undefined && facts.unreachable.has(member.name)
         ? [
             {
               members: [member.name],
               cause: member.silence.cause,
-              member: silentMember(facts, member, member.silence)
+              member: unreachableMember(facts, member, member.silence)
             }
           ]
         : []
@@ -121,7 +121,11 @@ export const silent = rule({
   }
 })
 
-const silentMember = ({ reading }: SharedFacts, member: EngineMember, { detail }: MemberSilence): Silent => ({
+const unreachableMember = (
+  { reading }: SharedFacts,
+  member: EngineMember,
+  { detail }: MemberSilence
+): UnreachableMember => ({
   ...member,
   at: member.address === undefined || member.address === member.name ? "" : ` at ${member.address}`,
   detail,
@@ -130,7 +134,7 @@ const silentMember = ({ reading }: SharedFacts, member: EngineMember, { detail }
 })
 
 /** The command that removes a member which may be gone for good. */
-const wayOutOf = (facts: SharedFacts, member: Silent, cause: SilenceCause): string | undefined => {
+const wayOutOf = (facts: SharedFacts, member: UnreachableMember, cause: SilenceCause): string | undefined => {
   const { hasQuorum, isReachedByPeers, name, removeCommand } = member
   const isGone =
     (isReachedByPeers !== true && ["refused", "staleAddress", "timedOut"].includes(cause)) ||
@@ -152,11 +156,11 @@ const isWorking = (group: ReplicaGroup): boolean =>
 
 /** Names the groups that work without the member, and have no voter to spare. */
 const riskOf = ({ failing, reading: { groups } }: SharedFacts, name: string): string => {
-  // The copies do not show an outage that only the engine reports, so they may have stopped already.
+  // The replicas do not show an outage that only the engine reports, so they may have stopped already.
   if (failing !== undefined) return ""
   const exposed = groups.filter((group) => {
     const voters = votersOf(group)
-    const isMissing = voters.some((copy) => copy.member === name && !takesPart(group, copy))
+    const isMissing = voters.some((replica) => replica.member === name && !takesPart(group, replica))
     return isMissing && isWorking(group) && voters.some(({ member }) => !survives(group, new Set([member])))
   })
   return exposed.length === 0 ? "" : `; if another member fails, ${groupNames(exposed)} will stop`

@@ -6,11 +6,11 @@ import { groupsThat } from "../groupState.ts"
 import type { SharedFacts } from "../sharedFacts.ts"
 import { groupNames } from "../survival.ts"
 
-/** The members that answer, each with the groups in which its copy matches. */
-const membersWhose = (facts: SharedFacts, matches: (copy: ReplicaCopy, group: ReplicaGroup) => boolean) => {
+/** The members that answer, each with the groups in which its replica matches. */
+const membersWhose = (facts: SharedFacts, matches: (replica: ReplicaCopy, group: ReplicaGroup) => boolean) => {
   const found = groupsThat("works", facts).flatMap((group) =>
     group.copies
-      .filter((copy) => group.rule !== "vote" && !facts.silent.has(copy.member) && matches(copy, group))
+      .filter((replica) => group.rule !== "vote" && !facts.unreachable.has(replica.member) && matches(replica, group))
       .map(({ follows, member }) => ({
         member,
         follows,
@@ -36,7 +36,10 @@ const twoLeaders = rule({
   code: "group.twoLeaders",
   level: "problem",
   detect: (facts: SharedFacts) =>
-    membersWhose(facts, (copy, group) => copy.follows !== undefined && !lostUnlinkedLeader(facts, copy, group)),
+    membersWhose(
+      facts,
+      (replica, group) => replica.follows !== undefined && !lostUnlinkedLeader(facts, replica, group)
+    ),
   summary: ({ follows, group, groups, member }) =>
     `${member} takes ${follows} for the leader of ${groups}, and the others take ${group.leader}`,
   remedy: ({ group, member }) => `if this persists, check the network between ${member} and ${group.leader}`,
@@ -53,8 +56,10 @@ const cutOff = rule({
   detect: (facts: SharedFacts) =>
     membersWhose(
       facts,
-      (copy, group) =>
-        copy.follows === undefined && ["cutOff", "down"].includes(copy.state) && !lostUnlinkedLeader(facts, copy, group)
+      (replica, group) =>
+        replica.follows === undefined &&
+        ["cutOff", "down"].includes(replica.state) &&
+        !lostUnlinkedLeader(facts, replica, group)
     ),
   summary: ({ groups, member }) => `${member} runs, but does not follow the leader of ${groups}`,
   remedy: ({ member }) =>
@@ -81,4 +86,4 @@ const behind = rule({
   }
 })
 
-export const copyRules = [twoLeaders, cutOff, behind]
+export const replicaRules = [twoLeaders, cutOff, behind]
