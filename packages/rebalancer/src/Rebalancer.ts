@@ -7,7 +7,19 @@
  */
 import { reportDefect } from "@coterie/membership/internal/keepRunning"
 import { checkOptions, OptionInvalid } from "@coterie/membership/internal/options"
-import { Cause, Context, DateTime, Duration, Effect, Latch, Layer, PubSub, Semaphore, Stream } from "effect"
+import {
+  Cause,
+  Context,
+  DateTime,
+  Duration,
+  Effect,
+  FiberHandle,
+  Latch,
+  Layer,
+  PubSub,
+  Semaphore,
+  Stream
+} from "effect"
 
 import type { DecidedPlan } from "./planner/core/explain/explain.ts"
 import { PlannerOptions } from "./planner/PlannerOptions.ts"
@@ -16,7 +28,6 @@ import { makeDispatches } from "./sweep/dispatchMoves.ts"
 import type { MigrationDispatcher } from "./sweep/MigrationDispatcher.ts"
 import { countNoMove, loopMetrics } from "./sweep/rebalancerMetrics.ts"
 import { RebalancerOptions, type RebalancerOptionsInput } from "./sweep/RebalancerOptions.ts"
-import { makeRepeatKick } from "./sweep/repeatKick.ts"
 import { runSweepLoop } from "./sweep/runSweepLoop.ts"
 import { stillWanted } from "./sweep/stillWanted.ts"
 import { explainSkip, type SweepAction, type SweepDecision, type SweepTrigger } from "./sweep/SweepDecision.ts"
@@ -143,6 +154,23 @@ const makeRebalancer = Effect.fnUntraced(function* (options: RebalancerOptions) 
 
 /** A plan holds only so many moves. The repairs that it has left out, as of a dead node, follow this soon after them. */
 const followUpAfter = Duration.seconds(1)
+
+/** The waits are 1, 2, 4, 8 and 16 s. After that, the interval applies. */
+const repeatsMax = 5
+
+/**
+ * A node's death causes a kick and elections at the same moment. A kick whose sweep came too early for that reason is
+ * repeated. Returns a function to call after each sweep.
+ */
+const makeRepeatKick = Effect.fnUntraced(function* (kicked: Latch.Latch) {
+  const waiting = yield* FiberHandle.make()
+  let repeats = 0
+  return Effect.fnUntraced(function* (trigger: SweepTrigger, isPremature: boolean) {
+    if (!isPremature) repeats = 0
+    else if (trigger === "kick" && repeats < repeatsMax)
+      yield* FiberHandle.run(waiting, Effect.delay(kicked.open, Duration.seconds(2 ** repeats++)))
+  })
+})
 
 /** One of the user's services threw, or interrupted itself. */
 const skipAfterDefect = (cause: Cause.Cause<never>): Effect.Effect<SweepOutcome> =>

@@ -59,7 +59,7 @@ export const mistakes = {
   },
   "isolated-serves": {
     found: { workload: "tenants", seed: 3, stopAt: 1, rule: "isolatedServes" },
-    file: "/replicas/health/core/portAction.ts",
+    file: "/replicas/reconciler/core/wantedPorts.ts",
     right: 'health.state === "isolated"',
     wrong: "false"
   },

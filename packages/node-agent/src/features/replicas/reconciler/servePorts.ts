@@ -14,7 +14,7 @@
  *
  * What must hold:
  *
- * - Only a current voter serves (`mayServe.ts`), and only while its health allows it (`portAction.ts`).
+ * - Only a current voter serves (`mayServe.ts`), and only while its health allows it (`wantedPorts.ts`).
  * - The ports outlive the agent, in the host's forwarder. A new agent leaves them alone until its host has listed the
  *   replicas.
  * - A group's only voter does not trust its own record. n1 may have returned from a disk image of the moment after a

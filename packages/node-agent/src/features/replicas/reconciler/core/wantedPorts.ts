@@ -4,15 +4,21 @@
  */
 import type { GroupPort } from "@coterie/rebalancer"
 
-import { portAction } from "../../health/core/portAction.ts"
 import { isOnlyVoter } from "../../model/core/identity.ts"
 import { type Ends, hasBeenReady } from "../../model/core/lifecycle/endedIds.ts"
 import { knowledgeOf, mayServe } from "../../model/core/lifecycle/mayServe.ts"
 import type { ReportedReplica } from "../../model/core/lifecycle/ReplicaState.ts"
 import type { Marks } from "../../model/core/marks.ts"
 import { isSame, keyOf, type Named } from "../../model/core/Named.ts"
-import { healthOf, isMajorityDamaged, type Observation } from "../../model/core/replicaHealth.ts"
+import {
+  type ClientRules,
+  healthOf,
+  isMajorityDamaged,
+  type Observation,
+  takesClients
+} from "../../model/core/replicaHealth.ts"
 import type { MembershipRecord } from "../../model/records.ts"
+import type { ReplicaHealth } from "../../model/responses.ts"
 import type { GroupReport } from "../../state/core/ClusterState.ts"
 
 interface OwnReport {
@@ -100,6 +106,33 @@ export const wantedPorts = (
       })
     )
   })
+}
+
+interface PortFacts extends ClientRules {
+  readonly health: ReplicaHealth
+  /** The coordinator is about to remove the replica. */
+  readonly isLeaving: boolean
+  /** For how much longer it may be defragmenting. */
+  readonly busyMillis: number
+  /** The port is closed, and the replica has just shown that it can serve. */
+  readonly isReady: boolean
+}
+
+/**
+ * The agent keeps renewing a closure for a state that passes, so that a dead agent leaves no port closed. This outlasts
+ * its restart.
+ */
+const renewedMillis = 20_000
+
+/** Decides whether one group's port is open on this node. */
+export const portAction = (facts: PortFacts): Pick<GroupPort, "action" | "reopenAfterMillis"> => {
+  const { busyMillis, health, isLeaving, isReady } = facts
+  if (isLeaving) return { action: "drain" }
+  if (health.state === "isolated") return { action: "drain", reopenAfterMillis: renewedMillis }
+  // The forwarder follows the process itself, and knows of its end and its return before the next poll does.
+  if (health.state !== "down" && !takesClients(health, facts)) return { action: "drain" }
+  if (busyMillis > 0) return { action: "drain", reopenAfterMillis: busyMillis }
+  return { action: isReady ? "open" : "keep" }
 }
 
 const startMillis = 15_000

@@ -1,13 +1,13 @@
 import { whyPassedOver } from "@coterie/election/rules"
 import { assert, it } from "@effect/vitest"
 
-import { portAction } from "../../../../../src/features/replicas/health/core/portAction.ts"
 import { withHealth } from "../../../../../src/features/replicas/health/core/withHealth.ts"
 import {
   isolationMillis,
   isUsable,
   replicaHealth
 } from "../../../../../src/features/replicas/model/core/replicaHealth.ts"
+import { portAction } from "../../../../../src/features/replicas/reconciler/core/wantedPorts.ts"
 
 const well = { isRunning: true, isIsolated: false, view: {}, exits: { count: 2 } }
 // Each observation also has the symptoms of the ones before it.
