@@ -30,8 +30,8 @@ export const LeaderOverrides = {
   layerFrom: (versionMin: () => number) => Layer.effect(Overrides, make(versionMin))
 }
 
-/** How long a question waits for a leader that can answer: longer than most changes of leadership. */
-const patience = Duration.seconds(10)
+/** How long a request waits for a leader that can respond. Exceeds most changes of leadership. */
+const leaderTimeout = Duration.seconds(10)
 
 const Wanted = Schema.Union([Decision, SentBatch])
 const Ages = Schema.Array(Schema.Struct({ version: Schema.Natural, ageMillis: Schema.Finite }))
@@ -61,7 +61,7 @@ const make = Effect.fnUntraced(function* (versionMin: () => number) {
   // A decision may be repeated, whatever became of the last try.
   const send = askLeader(decisionsCall, {
     ...route,
-    patience,
+    patience: leaderTimeout,
     isTransient: ({ _tag }) => _tag === "DecisionsUnavailable"
   })
   const ask = (decision: Decision | null) =>
@@ -114,7 +114,7 @@ const sendBatch = (
       Effect.tapError(({ _tag }) => Effect.sync(() => (mayBeStored ||= _tag !== "DecisionRefused"))),
       Effect.retry({
         while: ({ _tag }) => _tag !== "DecisionRefused",
-        schedule: Schedule.upTo(Schedule.spaced("200 millis"), { duration: patience })
+        schedule: Schedule.upTo(Schedule.spaced("200 millis"), { duration: leaderTimeout })
       }),
       Effect.mapError((error) =>
         // Only a leader that has compared versions has certainly looked for the id.

@@ -16,7 +16,7 @@ const expectDecided = Effect.fnUntraced(function* (expected: Partial<Decided>) {
   yield* expect(JSON.stringify({ drained, pins, paused }) === wanted, wanted, found)
 })
 
-/** A pause of this length is told of, and its end; a longer one is tried where it was over before anybody could look. */
+/** A pause this long must be reported, and so must its end. If it ends before the first poll, a longer one is tried. */
 const expectPauseToEnd = (millis: number): Effect.Effect<void, ContractBroken, Overrides> =>
   Effect.gen(function* () {
     const untilMillis = (yield* Clock.currentTimeMillis) + millis

@@ -5,7 +5,7 @@ import { join } from "node:path"
 import { Effect, Fiber } from "effect"
 
 import type { CountedSize } from "../../engines/EngineHosting.ts"
-import { silenceGraceMillis } from "./core/excess.ts"
+import { noResponseGraceMillis } from "./core/excess.ts"
 import { isAlive } from "./processes.ts"
 import type { HostParts, ReplicaHome } from "./replicaHome.ts"
 
@@ -27,7 +27,7 @@ export const databaseSize = Effect.fnUntraced(function* ({ engine }: HostParts, 
   })
   const count = Effect.gen(function* () {
     const { version } = yield* files
-    const counted = engine.countSize && (yield* Effect.timeout(engine.countSize(home.record()), silenceGraceMillis))
+    const counted = engine.countSize && (yield* Effect.timeout(engine.countSize(home.record()), noResponseGraceMillis))
     last = counted && { count: counted, version }
   }).pipe(Effect.catch(() => Effect.sync(() => void (last = undefined))))
   // A busy engine responds only between two statements, so the request stays open while its callers go on.

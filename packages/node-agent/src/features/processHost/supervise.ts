@@ -184,7 +184,7 @@ const endUnwanted = Effect.fnUntraced(function* ({ disk }: HostParts, home: Repl
   if (!(yield* isAlive(process))) return
   if (yield* runsInDeletedDirectory(process)) return yield* endProcess(process)
   yield* disk.requireOpen
-  // The disk may have returned since the caller has looked.
+  // The disk may have returned since the caller checked it.
   if (home.record().isFounding || !(yield* home.isEnabled)) yield* endProcess(process)
 })
 

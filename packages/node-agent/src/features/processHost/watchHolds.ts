@@ -31,7 +31,7 @@ export const watchHolds = ({ engine, fullDisk }: HostParts, home: ReplicaHome, s
     const count = mayExceed ? yield* size.nextCount : undefined
     excess = mayExceed ? afterCount(excess, count, limit, yield* monotonicMillis) : undefined
     if (excess?.mustStop !== true && !(yield* overfillsDirectory(engine, home, limit))) return
-    // The reason is listed before the engine falls silent, or its stop would look like a failure.
+    // The reason is listed before the engine stops responding, or its stop would look like a failure.
     exceeded = limit
     excess = undefined
     // After SIGTERM, an engine that is too busy to respond would go on with its statement.

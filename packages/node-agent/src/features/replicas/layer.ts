@@ -108,7 +108,7 @@ export const replicasLayer = (config: ReplicasConfig) =>
         host,
         settings,
         notes,
-        silences: new Map(),
+        unreachableVoters: new Map(),
         publish: (next) => void (state = next)
       })
       const services = yield* Effect.context<Effect.Services<typeof task>>()

@@ -34,10 +34,10 @@ export const quickly = <A, E>(test: Effect.Effect<A, E, Scope.Scope>) =>
   withVirtualTime(test).pipe(Effect.provideService(References.MinimumLogLevel, "None"))
 
 /** Polls for two minutes of virtual time, and then fails with the last value. */
-export const until = Effect.fnUntraced(function* <A>(look: Effect.Effect<A>, satisfies: (value: A) => boolean) {
+export const until = Effect.fnUntraced(function* <A>(poll: Effect.Effect<A>, satisfies: (value: A) => boolean) {
   const schedule = Schedule.upTo(Schedule.spaced("500 millis"), { duration: "2 minutes" })
-  let last = yield* look
-  const again = Effect.map(look, (value) => satisfies((last = value)))
+  let last = yield* poll
+  const again = Effect.map(poll, (value) => satisfies((last = value)))
   if (!satisfies(last)) yield* Effect.repeat(again, { schedule, until: (isSatisfied) => isSatisfied })
   assert.isTrue(satisfies(last), typeof last === "string" ? last : JSON.stringify(last))
   return last

@@ -146,7 +146,7 @@ it.effect("the port of a hung voter is closed until it responds, but only while 
   }).pipe(quickly)
 )
 
-it.effect("a group gets neither an agent's port, nor one at which a silent node may serve another group", () =>
+it.effect("a group gets neither an agent's port, nor one at which an unreachable node may serve another group", () =>
   Effect.gen(function* () {
     const { run, says, startAs, stop } = yield* platform(three)
     for (const name of ["a", "b"]) yield* run(`group create ${name}`)
@@ -183,7 +183,7 @@ it.effect("at rest, the ports cost a node one report for each poll", () =>
   }).pipe(quickly)
 )
 
-it.effect("a deleted group's port stays taken while a silent node may serve it", () =>
+it.effect("a deleted group's port stays taken while an unreachable node may serve it", () =>
   Effect.gen(function* () {
     const { run, says, start, stop } = yield* platform(three, four)
     yield* run("group create a --port 40000")

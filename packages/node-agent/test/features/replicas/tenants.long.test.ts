@@ -211,7 +211,7 @@ it.effect("no recovery is advised for replicas that their hosts have stopped jus
         replicas.find((one) => one.node === node),
         { isOverLimit: true, isRunning: false }
       )
-    for (let look = 0; look < 30; look++) {
+    for (let poll = 0; poll < 30; poll++) {
       assert.notInclude(yield* run("why replicas acme"), "group recover")
       yield* Effect.sleep("200 millis")
     }

@@ -14,7 +14,7 @@
 import type { CountedSize } from "../../../engines/EngineHosting.ts"
 
 /** For an engine that does not respond. */
-export const silenceGraceMillis = 10_000
+export const noResponseGraceMillis = 10_000
 
 /** For a replica that is behind its group. Its leader may wait 10 s before it sends entries again. */
 const catchUpGraceMillis = 30_000
@@ -37,7 +37,7 @@ export const afterCount = (
   now: number
 ): Excess | undefined => {
   if (count?.bytes !== undefined && count.bytes <= limit) return undefined
-  const known = before ?? { since: now, graceMillis: silenceGraceMillis }
+  const known = before ?? { since: now, graceMillis: noResponseGraceMillis }
   const excess = count === undefined ? known : withLog(known, count.log)
   return now - excess.since >= excess.graceMillis ? { ...excess, mustStop: true } : excess
 }

@@ -1,7 +1,7 @@
 /**
  * Takes the scheduled backups of this node's voters.
  *
- * Backups matter most when the cluster is in trouble, so the schedule depends on no coordinator and on no stored timer.
+ * Backups matter most when the cluster is unhealthy, so the schedule depends on no coordinator and on no stored timer.
  * Each node backs up its own voters, one at a time, and its own files say when: a backup is due once the newest file of
  * the group's id is as old as the profile's interval.
  *

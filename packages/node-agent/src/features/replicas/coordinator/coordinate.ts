@@ -74,7 +74,7 @@ export interface CoordinatorOptions {
   /** Undefined unless the host can found groups. */
   readonly notes?: RegistryNotes | undefined
   /** By group. The caller keeps it from one term to the next. */
-  readonly silences: Map<string, Silences>
+  readonly unreachableVoters: Map<string, Silences>
   /** Receives each round, or what the coordinator must learn before it can make one. */
   readonly publish: (state: ActiveRound | string) => void
 }
@@ -112,7 +112,7 @@ const beginTerm = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
   const { host, nodes, settings } = options
   const { self } = yield* Membership
   const lease = Option.getOrUndefined(yield* Effect.serviceOption(LeaderLease))
-  if (lease?.continues === undefined) options.silences.clear()
+  if (lease?.continues === undefined) options.unreachableVoters.clear()
   const token = lease?.token
   const stored = lease && (yield* Effect.provideService(registryOnceOpen(options, self), LeaderLease, lease))
   const deleted = stored && (() => deletedIn(stored))
@@ -122,7 +122,7 @@ const beginTerm = Effect.fnUntraced(function* (options: CoordinatorOptions, wake
   const wanted = yield* followWanted(host, settings, wake)
   yield* Effect.forkScoped(Stream.runForEach((yield* Overrides).changes, () => wake))
   yield* Effect.forkScoped(Effect.forever(Effect.andThen(nodes.marks.nextChange, wake)))
-  const memory = newMemory(options.silences)
+  const memory = newMemory(options.unreachableVoters)
   const records = yield* makeRecordKeeper({ identities: memory.identities, reports, token, wake })
   const forget = (group: string) => Effect.suspend(() => Effect.as(wake, memory.progressByGroup.delete(group)))
   const registry =
@@ -264,7 +264,7 @@ const runTask = Effect.fnUntraced(function* (task: Task, { cluster, tools }: Act
   beginning.delete(task.group)
 })
 
-/** A voter's silence is measured by readings, so they come several times within `replaceAfter`. */
+/** Only readings show how long a voter has been unreachable, so several of them fit within `replaceAfter`. */
 const limitsOf = ({ giveUpAfter, interval, replaceAfter }: ReturnType<Settings>, now: number): ProgressLimits => ({
   now,
   pollMillis: Math.min(Duration.toMillis(interval), Duration.toMillis(replaceAfter) / 2, 20_000),

@@ -19,7 +19,7 @@ export const makeReclaimer = (reclaimAt: ReclaimAt, busy: Set<string>, wake: Eff
   const run = Effect.fnUntraced(function* (reclaim: Reclaim, round: ActiveRound) {
     const { group, node } = reclaim
     const beganAt = yield* monotonicMillis
-    yield* Effect.raceFirst(order(reclaim, round, reclaimAt), untilSilent(node, round))
+    yield* Effect.raceFirst(order(reclaim, round, reclaimAt), untilUnreachable(node, round))
     yield* round.tools.reports.refresh(node, group)
     busy.delete(group)
     nodes.delete(node)
@@ -38,7 +38,7 @@ export const makeReclaimer = (reclaimAt: ReclaimAt, busy: Set<string>, wake: Eff
 }
 
 /** The repair of a machine that dies meanwhile must not wait for the order's long timeout. */
-const untilSilent = Effect.fnUntraced(function* (node: string, { tools }: ActiveRound) {
+const untilUnreachable = Effect.fnUntraced(function* (node: string, { tools }: ActiveRound) {
   while (tools.reports.contacts.get(node)?.state === "responds") yield* Effect.sleep("1 second")
 })
 

@@ -44,7 +44,7 @@ export const makeInspector = Effect.fnUntraced(function* (node: LocalNode, calls
     )
   const suspectsIn = (reading: EngineReading, group: string) =>
     corruptIn(reading).filter((name) => !markOf(marks.current(), { group, name }))
-  /** A failing statement reaches the followers after the leader, and the same goes for a fault that all copies share. */
+  /** A failing statement reaches the followers after the leader, and the same goes for a fault that all replicas share. */
   const needsSecondPoll = (reading: EngineReading, group: string) =>
     suspectsIn(reading, group).length > 0 ||
     (reading.findings.some(({ evidence }) => evidence?.kind === "failedWrites") &&

@@ -7,7 +7,7 @@ import { Engines } from "../../../engines/Engines.ts"
 import type { ReportReply } from "../model/nodeCalls.ts"
 import type { LocalNode, LocalReplicas } from "./localReplicas.ts"
 
-/** A reading takes several requests, so a group that looks well gets one only every so many polls. */
+/** A reading takes several requests, so a group that seems healthy gets one only every so many polls. */
 const pollsPerCheck = 4
 
 /** Returns a function that gives the result of the last check. */

@@ -77,7 +77,7 @@ export const watchLocalReplicas = Effect.fnUntraced(function* (node: LocalNode, 
   const poll = Effect.gen(function* () {
     yield* Effect.ignore(listing.list)
     yield* Effect.andThen(follow, records.followViews)
-    // The host may have stopped a silent replica since it made its list, and only a new list says why.
+    // The host may have stopped an unreachable replica since it made its list, and only a new list says why.
     if (listing.last().some((one) => one.isRunning && views.of(one) === undefined)) yield* Effect.ignore(listing.list)
     cpu = yield* Effect.result(host.cpu)
     yield* Effect.andThen(Deferred.succeed(polled, undefined), announce)

@@ -50,7 +50,7 @@ export const watchHangs = (
       const replica = listed().find(isSame(named))
       const hang = replica && hangOf(replica)
       if (replica === undefined || hang === undefined || hang.wasRestarted) return
-      seen.set(keyOf(replica), { ...hang, silentSince: yield* monotonicMillis, wasRestarted: true })
+      seen.set(keyOf(replica), { ...hang, unresponsiveSince: yield* monotonicMillis, wasRestarted: true })
       yield* host.restart?.(replica) ?? Effect.void
     })
   }

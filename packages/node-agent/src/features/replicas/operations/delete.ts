@@ -69,12 +69,12 @@ const tombstoneOf = ({ group }: RegistryEntry, { status, cluster }: GroupSnapsho
   )
   // If no node that responds knows the group, it may be on any of the others.
   const unknown = voters.length === 0 && founding === undefined
-  const silent = [...cluster.nodes.values()].flatMap((node) => (unknown && !responds(node) ? [node.id] : []))
+  const unreachable = [...cluster.nodes.values()].flatMap((node) => (unknown && !responds(node) ? [node.id] : []))
   const tombstone = {
     port,
     ids: union(id === undefined ? [] : [id], earlier?.ids ?? [], reported),
-    nodes: union(holdersOf(status, cluster), earlier?.nodes ?? [], founding ? [founding.node] : [], silent),
-    voters: founding === undefined ? union(voters, silent) : []
+    nodes: union(holdersOf(status, cluster), earlier?.nodes ?? [], founding ? [founding.node] : [], unreachable),
+    voters: founding === undefined ? union(voters, unreachable) : []
   }
   return { id, tombstone }
 }

@@ -37,13 +37,13 @@ export const findFaults = Effect.fnUntraced(
       reading.findings.find((one) => one.impairs === "copy" && one.members.includes(inspected(name)?.name ?? name))
         ?.summary
     const { copies = [] } = reading.groups.find(({ name }) => name === group) ?? {}
-    const copyOf = (name: string) => copies.find(({ member }) => member === inspected(name)?.name)
+    const replicaOf = (name: string) => copies.find(({ member }) => member === inspected(name)?.name)
     const each = (why: (name: string) => string | undefined) =>
       members.flatMap(({ name }) => [why(name) ?? []].flat().map((text) => ({ name, why: text })))
     const found = findGroup([{ name: engine.name, reading }], group)
     return {
       found,
-      differing: new Map(members.map(({ name }) => [name, copyOf(name)?.differsIn ?? []])),
+      differing: new Map(members.map(({ name }) => [name, replicaOf(name)?.differsIn ?? []])),
       damaged: each(damageOf),
       mayNotLead: each((name) => found && whyPassedOver(reading, found.group, memberCalled(reading, name)))
     } satisfies Faults

@@ -24,10 +24,10 @@ export const closeHungPorts = Effect.fnUntraced(function* (
 ) {
   if (closePort === undefined || token === undefined || leader === undefined) return
   const voters = members.filter(({ isVoter }) => isVoter)
-  const silent = voters.filter(({ answers }) => !answers).map(({ name }) => name)
-  if (2 * silent.length >= voters.length) return
+  const unreachable = voters.filter(({ answers }) => !answers).map(({ name }) => name)
+  if (2 * unreachable.length >= voters.length) return
   for (const { isRunning, name, node, view } of replicas)
-    if (isRunning && view === undefined && silent.includes(name) && progress?.silentSince.has(name) === true)
+    if (isRunning && view === undefined && unreachable.includes(name) && progress?.silentSince.has(name) === true)
       yield* closePort(node, { group, name, token, forMillis, isHung: true })
 })
 

@@ -67,13 +67,13 @@ export function* anneal(search: Search, range: Range, tries: number): Generator<
   /** A step that helps mostly concerns a copy that has moved, or whose node has a fault. */
   const likely = rows.slice()
   let likelyCount = 0
-  for (let turn = 0, nextRound = 0, nextPass = 0; turn < tries && search.effort > 0; turn++) {
-    if (turn === nextRound) {
+  for (let attempt = 0, nextRound = 0, nextPass = 0; attempt < tries && search.effort > 0; attempt++) {
+    if (attempt === nextRound) {
       nextRound += triesPerRound
       search.effort -= 4 * dimensions * triesPerRound
       trial.endRound()
     }
-    if (turn === nextPass) {
+    if (attempt === nextPass) {
       // A pass over all copies must not cost more than the tries since the last one.
       nextPass += Math.max(triesPerRound, rows.length)
       likelyCount = 0
@@ -86,7 +86,7 @@ export function* anneal(search: Search, range: Range, tries: number): Generator<
     const to = back < 0 ? randomBelow(search, nodes) : home[back]!
     // A cube has about the shape of the usual exponential, and gives the same bits on every machine.
     const chance = randomBelow(search, 1024) / 1024
-    if (!trial.tryStep(row, to, back, (1 - turn / tries) * chance * chance * chance)) continue
+    if (!trial.tryStep(row, to, back, (1 - attempt / tries) * chance * chance * chance)) continue
     if (trial.cost() >= least - rounding) continue
     least = trial.cost()
     search.effort -= home.length

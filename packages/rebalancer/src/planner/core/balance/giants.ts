@@ -37,7 +37,7 @@ export const spreadGiants = (search: Search): void => {
 
 const findGiants = (layout: Layout): ReadonlyArray<number> => {
   const { copies, dimensions, follow, home, lead, nodes, open, perShare } = layout
-  // What is small on the smallest node is small everywhere: most shards need no closer look.
+  // What is small on the smallest node is small everywhere: most shards need no further check.
   const smallest = new Float64Array(dimensions).fill(Infinity)
   for (let node = 0; node < nodes; node++) {
     for (let d = 0; d < dimensions; d++) {

@@ -31,7 +31,7 @@ const partnersMax = 12
 const copiesMax = 48
 
 /** Looks for roomy nodes again after this many steps. */
-const stepsPerLook = 64
+const stepsPerScan = 64
 
 /** Relieves the fullest nodes until none is above the goal or all that are have no step left. */
 export const relieve = (search: Search, mayExchange = true): void => {
@@ -39,7 +39,7 @@ export const relieve = (search: Search, mayExchange = true): void => {
   const stuck = new Uint8Array(layout.nodes)
   let hasImproved = false
   for (let step = 0; search.effort > 0; step++) {
-    if (step % stepsPerLook === 0) findRoomy(search)
+    if (step % stepsPerScan === 0) findRoomy(search)
     const node = fullestNode(search, stuck)
     if (node >= 0 && fullness(layout, node) > goal) {
       if (improve(search, node, mayExchange)) hasImproved = true
@@ -149,8 +149,8 @@ const tryMoves = (search: Search, own: Int32Array, partner: number, found: Step)
   let best = found
   // Any move that reaches the goal will do. The best one would come from the same topic on every node.
   const first = randomBelow(search, own.length)
-  for (let turn = 0; turn < own.length && (best === found || best.peak > goal); turn++) {
-    const row = own[(first + turn) % own.length]!
+  for (let offset = 0; offset < own.length && (best === found || best.peak > goal); offset++) {
+    const row = own[(first + offset) % own.length]!
     const peak = Math.max(fullnessWith(layout, layout.home[row]!, row, -1), fullnessWith(layout, partner, row, 1))
     if (peak < best.peak && mayBalance(layout, row, partner) && isWorthCopying(layout, row, partner))
       best = { row, to: partner, back: -1, peak }

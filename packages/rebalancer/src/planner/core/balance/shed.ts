@@ -18,7 +18,7 @@ const roundsMax = 12
 const shedSamples = 12
 
 /** Placements after which roomy nodes are looked for again. */
-const placementsPerLook = 2048
+const placementsPerScan = 2048
 
 /** Copies without a home, by index: which, where from, and their largest ratio of any dimension. */
 interface Released {
@@ -123,9 +123,9 @@ const releaseSurplus = (
   const excess = Float64Array.from({ length: dimensions }, (_, d) => load[first + d]! * perShare[first + d]! - goal)
   // Any node with room can take a copy this small: no need to look for one that fits the surplus better.
   const crumb = (goal - 1) / 4
-  for (let turn = 0; turn < order.length; turn++) {
-    readAhead(rows, order, turn)
-    const row = rows[order[turn]!]!
+  for (let position = 0; position < order.length; position++) {
+    readAhead(rows, order, position)
+    const row = rows[order[position]!]!
     const loads = loadsOf(layout, row)
     const from = firstLoadOf(layout, row)
     let served = 0
@@ -177,11 +177,11 @@ const sizeOnLargestNode = (layout: Layout, row: number): number => {
 const resettle = (search: Search, released: Released, readAhead: ReadAhead): void => {
   const order = largestFirst(Float64Array.from(released.sizes))
   const rows = Uint32Array.from(released.rows)
-  for (let turn = 0; turn < order.length; turn++) {
-    if (turn % placementsPerLook === 0) findRoomy(search)
-    readAhead(rows, order, turn)
-    const row = rows[order[turn]!]!
-    const from = released.from[order[turn]!]!
+  for (let position = 0; position < order.length; position++) {
+    if (position % placementsPerScan === 0) findRoomy(search)
+    readAhead(rows, order, position)
+    const row = rows[order[position]!]!
+    const from = released.from[order[position]!]!
     search.layout.home[row] = -1
     const home = bestHome(
       search,

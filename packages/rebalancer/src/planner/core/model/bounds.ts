@@ -20,7 +20,7 @@ export interface Bounds {
   readonly largest: Float64Array
 }
 
-/** Finds the bounds of the cluster as it is. `largest` saves a look at every shard when it is known. */
+/** Finds the bounds of the cluster as it is. `largest` saves a pass over all shards when it is known. */
 export const lowerBounds = (layout: Layout, largest: Float64Array = largestLoads(layout)): Bounds => {
   const { dimensions, home, leastPerShare, open, shareOfAll } = layout
   const openNodes = open.reduce((sum, flag) => sum + flag, 0)

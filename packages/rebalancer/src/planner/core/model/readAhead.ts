@@ -8,23 +8,23 @@ import { firstLoadOf, type Layout, loadsOf } from "./layout.ts"
 /** Copies read together. */
 const together = 32
 
-/** Call it before each copy is visited: `order[turn]` is its index in `rows`. */
-export type ReadAhead = (rows: Uint32Array, order: Uint32Array, turn: number) => void
+/** Call it before each copy is visited: `order[position]` is its index in `rows`. */
+export type ReadAhead = (rows: Uint32Array, order: Uint32Array, position: number) => void
 
 /**
- * Reads what the next copies weigh and where they are, all at once. That takes hardly longer than for a single one, and
- * when their turn comes, all is at hand. Among a million shards each would be waited for otherwise.
+ * Reads the loads and nodes of the next copies all at once, which takes hardly longer than for one copy. They are then
+ * in the processor's cache when they are visited. Among a million shards, each visit would otherwise miss the cache.
  */
 export const makeReadAhead = (layout: Layout): ReadAhead => {
   const { home, start } = layout
   // What is read has to be written somewhere: the compiler leaves out what nobody needs.
   const read = new Float64Array(together)
-  return (rows, order, turn) => {
-    if (turn % together !== 0) return
-    const end = Math.min(order.length, turn + together)
-    for (let next = turn; next < end; next++) {
+  return (rows, order, position) => {
+    if (position % together !== 0) return
+    const end = Math.min(order.length, position + together)
+    for (let next = position; next < end; next++) {
       const row = rows[order[next]!]!
-      read[next - turn] = loadsOf(layout, row)[firstLoadOf(layout, row)]! + home[row]! + start[row]!
+      read[next - position] = loadsOf(layout, row)[firstLoadOf(layout, row)]! + home[row]! + start[row]!
     }
   }
 }

@@ -12,7 +12,7 @@ export interface Search {
   effort: number
   /** State of the random numbers. */
   seed: number
-  /** Open nodes below their fair share, as of the last look; where homes are looked for in a large cluster. */
+  /** Open nodes below their fair share, as of the last scan. In a large cluster, new homes come from these. */
   roomy: Int32Array
 }
 

@@ -27,7 +27,7 @@ const faultPrice = 0.1
 const weightGrowth = 1.4
 
 /** The search starts afresh after this many changes or new weights. By then, the weights outweigh the steps' prices. */
-const turnsPerStart = 150
+const roundsPerStart = 150
 
 /** How many changes the search may compare for each possible step, and in all. */
 const triesPerStep = 120
@@ -204,12 +204,12 @@ export const repack = (search: Search, { ceiling = Infinity, most, needs }: Aim)
   let least = cost()
   const allowed = Math.min(triesPerStep * steps.length, triesMax, search.effort / (4 * dimensions))
   let tries = 0
-  for (let turn = 1, fault = pickFault(); fault >= 0 && tries < allowed; turn++, fault = pickFault()) {
-    tries += work(fault, shards + turn)
+  for (let round = 1, fault = pickFault(); fault >= 0 && tries < allowed; round++, fault = pickFault()) {
+    tries += work(fault, shards + round)
     if (cost() < least - 1e-9) {
       least = cost()
       best = sequence()
-    } else if (turn % turnsPerStart === 0) restart([])
+    } else if (round % roundsPerStart === 0) restart([])
   }
   search.effort -= 4 * dimensions * tries
 

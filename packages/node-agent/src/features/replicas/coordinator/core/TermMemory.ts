@@ -26,7 +26,7 @@ export interface TermMemory {
   hasAskedAll: boolean
   readonly progressByGroup: Map<string, GroupProgress>
   /** By group. Only this outlasts the term. */
-  readonly silences: Map<string, Silences>
+  readonly unreachableVoters: Map<string, Silences>
   readonly backoffs: Map<string, Backoff>
   /** For the groups whose last copy was given up, the multiple of `giveUpAfter` that the next one gets. */
   readonly timeoutFactors: Map<string, number>
@@ -40,9 +40,9 @@ export interface TermMemory {
   readonly refusedRebuilds: Map<string, string>
 }
 
-export const newMemory = (silences: TermMemory["silences"]): TermMemory => ({
+export const newMemory = (unreachableVoters: TermMemory["unreachableVoters"]): TermMemory => ({
   hasAskedAll: false,
-  silences,
+  unreachableVoters,
   progressByGroup: new Map(),
   backoffs: new Map(),
   timeoutFactors: new Map(),
@@ -84,7 +84,7 @@ export const claimTasks = (
 
 /** Returns the nodes to avoid, because a move to them was just given up. */
 export const rememberStep = (
-  { timeoutFactors, progressByGroup, silences }: TermMemory,
+  { timeoutFactors, progressByGroup, unreachableVoters }: TermMemory,
   group: string,
   result: StepResult,
   usual: ProgressLimits
@@ -92,13 +92,13 @@ export const rememberStep = (
   const before = progressByGroup.get(group)
   const factor = timeoutFactors.get(group) ?? 1
   const giveUpMillis = factor * usual.giveUpMillis
-  const progress = afterStep(before, result, { ...usual, giveUpMillis }, silences.get(group))
+  const progress = afterStep(before, result, { ...usual, giveUpMillis }, unreachableVoters.get(group))
   const next = timeoutFactorAfter(factor, before, progress)
   if (next > 1) timeoutFactors.set(group, next)
   else timeoutFactors.delete(group)
   progressByGroup.set(group, progress)
-  if (progress.silentSince.size > 0) silences.set(group, progress)
-  else silences.delete(group)
+  if (progress.silentSince.size > 0) unreachableVoters.set(group, progress)
+  else unreachableVoters.delete(group)
   return blamedReplicas(before, progress).map((name) => {
     const givenUp = `the move of ${group} was given up at "${result.summary}"`
     const cause = result.replicas.find((replica) => replica.name === name)?.problem

@@ -19,7 +19,7 @@ import { keepsMajority } from "../../model/core/identity.ts"
 import { type MarkKind, markKinds, markOf, type Marks } from "../../model/core/marks.ts"
 import type { Named } from "../../model/core/Named.ts"
 
-/** The members with broken pages. A fault that all copies share singles out none, since a rebuild would only copy it. */
+/** The members with broken pages. A fault that all replicas share singles out none, since a rebuild would only copy it. */
 export const corruptIn = ({ findings }: EngineReading): ReadonlyArray<string> =>
   findings.flatMap(({ evidence, members }) =>
     evidence?.kind === "corrupt" && evidence.witnesses.length > 0 ? members : []

@@ -107,11 +107,11 @@ export const withHealth = (
     finding.level !== "outage" &&
     finding.members.every((name) => stored(isDrift(finding) ? "drifts" : "differs").some((one) => one.name === name))
   const states = new Map(all.map(({ health, name }) => [name, health.state]))
-  const ranked = (copy: ReplicaCopy): ReplicaCopy => {
-    const state = states.get(copy.member)
+  const ranked = (replica: ReplicaCopy): ReplicaCopy => {
+    const state = states.get(replica.member)
     // The reading itself shows a replica that is down or isolated, but one on a hung disk may still respond.
-    if (state === "hung") return { ...copy, unfit: { reason: "hangs" } }
-    return state === "unstable" ? { ...copy, lastResort: "keeps exiting" } : copy
+    if (state === "hung") return { ...replica, unfit: { reason: "hangs" } }
+    return state === "unstable" ? { ...replica, lastResort: "keeps exiting" } : replica
   }
   return {
     ...reading,

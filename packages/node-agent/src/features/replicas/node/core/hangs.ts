@@ -4,7 +4,7 @@
 export interface Liveness {
   readonly processId: string
   readonly hasResponded: boolean
-  readonly silentSince: number | undefined
+  readonly unresponsiveSince: number | undefined
   /** It was restarted because it hung, and has not responded since. */
   readonly wasRestarted: boolean
 }
@@ -19,19 +19,19 @@ export const afterPoll = (before: Liveness | undefined, { id }: Process, respond
   const isSameProcess = before?.processId === id
   // A response that comes together with a new process may still be from the one before.
   if (responds && (isSameProcess || before === undefined))
-    return { processId: id, hasResponded: true, silentSince: undefined, wasRestarted: false }
+    return { processId: id, hasResponded: true, unresponsiveSince: undefined, wasRestarted: false }
   return isSameProcess
-    ? { ...before, silentSince: before.silentSince ?? now }
-    : { processId: id, hasResponded: false, silentSince: now, wasRestarted: before?.wasRestarted === true }
+    ? { ...before, unresponsiveSince: before.unresponsiveSince ?? now }
+    : { processId: id, hasResponded: false, unresponsiveSince: now, wasRestarted: before?.wasRestarted === true }
 }
 
 /** A process that has never responded may be opening its data, and a restart would only begin that again. */
 export const isHung = (
-  { hasResponded, processId, silentSince }: Liveness,
+  { hasResponded, processId, unresponsiveSince }: Liveness,
   { id, isBusy, isSuspended }: Process,
   { giveUpMillis, now, replaceMillis }: Readonly<Record<"giveUpMillis" | "now" | "replaceMillis", number>>
 ): boolean => {
   const mayBeWorking = !isSuspended && (isBusy || !hasResponded)
   const limit = mayBeWorking ? Math.max(giveUpMillis, replaceMillis) : replaceMillis
-  return id === processId && silentSince !== undefined && now - silentSince >= limit
+  return id === processId && unresponsiveSince !== undefined && now - unresponsiveSince >= limit
 }

@@ -91,8 +91,8 @@ export const defaultPort = (
 }
 
 /**
- * A registry may have lost the port, so a majority of the voters must show that the group has none. A silent agent may
- * be an old one.
+ * A registry may have lost the port, so a majority of the voters must show that the group has none. An unreachable
+ * agent may be an old one.
  */
 export const needsPort = ({ identity, registered, replicas }: CoordinatedGroup, cluster: ClusterState): boolean =>
   registered !== undefined &&

@@ -1,4 +1,4 @@
-/** What the agents say in the time between a replica's silence and its node's next poll. */
+/** What the agents say after a replica has stopped responding, and before its node's next poll. */
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 
@@ -15,14 +15,14 @@ it.effect("a replica that hangs does not take its node's other replicas off the 
     const hung = replicas.find(({ group, node }) => group === "t1" && node === "n3")
     Object.assign(hung, { hangs: true, timesOut: true })
     yield* Effect.forkChild(run("status"))
-    for (let look = 0; look < 10; look++) {
+    for (let poll = 0; poll < 10; poll++) {
       assert.lengthOf(urls(yield* run("group endpoints t2")), 3)
       yield* Effect.sleep("300 millis")
     }
   }).pipe(quickly)
 )
 
-it.effect("the first status that shows a replica's silence says that it was stopped for its limit", () =>
+it.effect("the first status that shows an unreachable replica says that it was stopped for its limit", () =>
   Effect.gen(function* () {
     const { create, replicas, says, start, state } = yield* makeFleet("learner", { interval: "10s" })
     state.damaged = []
