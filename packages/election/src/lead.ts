@@ -10,7 +10,7 @@ import { Cause, Duration, Effect, Exit, Fiber, Layer } from "effect"
 import { Election } from "./Election.ts"
 import { checkSignal } from "./lead/checkSignal.ts"
 import { checkLeadOptions, electionAt, type LeadOptions } from "./lead/electionAt.ts"
-import { makeLeadWork, type Patience, WorkFailed } from "./lead/leadWork.ts"
+import { makeLeadWork, type StopTimeouts, WorkFailed } from "./lead/leadWork.ts"
 import type { Leading } from "./lead/promiseWork.ts"
 import { untilAborted } from "./lead/untilAborted.ts"
 import { untilProcessStops } from "./lead/untilProcessStops.ts"
@@ -76,7 +76,7 @@ export const joinElection = (options: LeadOptions): Promise<LeaderHandle> =>
 /** What runs in an election. */
 interface Program<A> {
   /** Waits for leadership and uses it, again after each loss. */
-  readonly run: (patience: Patience) => Effect.Effect<A, unknown, Election>
+  readonly run: (timeouts: StopTimeouts) => Effect.Effect<A, unknown, Election>
   /** Wraps the election's store. */
   readonly guardStore?: (store: LeaseStore["Service"]) => LeaseStore["Service"]
   /** Runs beside the work, also while another process leads. */
@@ -115,8 +115,8 @@ const run = async <A>(options: LeadOptions, program: Program<A>): Promise<A | un
   }
 }
 
-const takePart = Effect.fnUntraced(function* <A>(name: string, program: Program<A>, patience: Patience) {
+const takePart = Effect.fnUntraced(function* <A>(name: string, program: Program<A>, timeouts: StopTimeouts) {
   const election = yield* Election
   if (program.watch !== undefined) yield* Effect.forkChild(program.watch(election), { startImmediately: true })
-  return yield* Effect.raceFirst(program.run(patience), refuseShards(election, name))
+  return yield* Effect.raceFirst(program.run(timeouts), refuseShards(election, name))
 })

@@ -102,11 +102,11 @@ const probeCall = PeerCall.make({ name: "reachability.probe" })
 const readersMax = 256
 
 /** Kinds of `CallFailed` where the peer did not answer, and where it did; all others are this node's own faults. */
-const silences = new Set(["timeout", "unreachable", "wrong_peer", "wrong_cluster", "own_id", "protocol"])
+const unansweredKinds = new Set(["timeout", "unreachable", "wrong_peer", "wrong_cluster", "own_id", "protocol"])
 const answers = new Set(["refused", "unreadable", "unexpected_reply"])
 
 const meaningOf = ({ kind }: CallFailed): FailureMeaning => {
-  if (silences.has(kind)) return "unanswered"
+  if (unansweredKinds.has(kind)) return "unanswered"
   return answers.has(kind) ? "answered" : "unknown"
 }
 

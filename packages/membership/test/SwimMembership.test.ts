@@ -239,7 +239,7 @@ describe("SwimMembership", () => {
     )
   )
 
-  it.effect("shows its loop as running while one node of the process runs, and counts every turn", () =>
+  it.effect("shows its loop as running while one node of the process runs, and counts every step", () =>
     onNetwork((network) =>
       Effect.gen(function* () {
         const { a, b } = yield* startCluster(network, ["a", "b"])
@@ -289,7 +289,7 @@ describe("SwimMembership", () => {
     )
   )
 
-  it.effect("keys turn without a lost member, and a stranger's packets are counted", () =>
+  it.effect("keys rotate without a lost member, and a stranger's packets are counted", () =>
     onNetwork((network) =>
       Effect.gen(function* () {
         const members = yield* startCluster(network, ["a", "b", "c"])

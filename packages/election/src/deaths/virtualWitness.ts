@@ -30,11 +30,11 @@ export const virtualWitness = (process: VirtualProcess): Witness => {
     const wasSeenAlive = aliveAtStart.has(proof)
     return deathOf(proof, { ...socket, nowMillis: nowMillis(), startedAtMillis, wasSeenAlive })
   }
-  /** Looks now and after each change. */
-  const observe = (look: () => void): Effect.Effect<void> => {
-    const watcher = (): void => process.post(look)
+  /** Polls now and after each change. */
+  const observe = (poll: () => void): Effect.Effect<void> => {
+    const watcher = (): void => process.post(poll)
     machine.watchers.add(watcher)
-    look()
+    poll()
     return Effect.sync(() => void machine.watchers.delete(watcher))
   }
 
@@ -65,7 +65,7 @@ export const virtualWitness = (process: VirtualProcess): Witness => {
     deaths: (topic) =>
       Stream.callback<Death>((queue) => {
         const told = new Set<string>()
-        const look = (): void => {
+        const poll = (): void => {
           for (const proof of machine.sockets.keys()) {
             const death = proof.startsWith(topicPrefix(topic)) && !told.has(proof) ? check(proof) : undefined
             if (death === undefined) continue
@@ -74,7 +74,7 @@ export const virtualWitness = (process: VirtualProcess): Witness => {
           }
         }
         return Effect.acquireRelease(
-          Effect.sync(() => observe(look)),
+          Effect.sync(() => observe(poll)),
           (stop) => stop
         )
       }),

@@ -56,11 +56,11 @@ export const fenced =
  */
 export const memoryFence = (name: string): Effect.Effect<FencedResource> =>
   Effect.gen(function* () {
-    const turn = yield* Semaphore.make(1)
+    const mutex = yield* Semaphore.make(1)
     const highest = yield* Ref.make(0)
     return {
       name,
-      atomically: turn.withPermits(1),
+      atomically: mutex.withPermits(1),
       highest: Ref.get(highest),
       raise: (token) => Ref.set(highest, token)
     }

@@ -59,7 +59,7 @@ export const postgresFence = Effect.fn("postgresFence")(function* (
   options: (typeof PostgresFenceOptions)["~type.make.in"] = {}
 ): Effect.fn.Return<PostgresFence, FenceFailed> {
   const { election, schema, timeout } = yield* checkOptions("fence/postgres", PostgresFenceOptions, options)
-  const turn = yield* Semaphore.make(1)
+  const mutex = yield* Semaphore.make(1)
   const table = `${escapeIdentifier(schema ?? "public")}.coterie_fence`
   const transact = makeTransact(pool, timeout)
   // A user who may not create tables may still use one that is there.
@@ -84,7 +84,7 @@ export const postgresFence = Effect.fn("postgresFence")(function* (
       const row = yield* query(client, lock)
       return Math.max(Number(row?.["token"] ?? 0), yield* epoch(client))
     }),
-    transact: (write) => transact(write).pipe(turn.withPermits(1)),
+    transact: (write) => transact(write).pipe(mutex.withPermits(1)),
     run: query
   })
   return {
@@ -99,12 +99,12 @@ export const postgresFence = Effect.fn("postgresFence")(function* (
  */
 const makeReadEpoch = (election: string, schema: string | undefined) => {
   const inSchema = `to_regclass('${escapeIdentifier(schema ?? "public").replaceAll("'", "''")}.${leaseTable}')`
-  // Where the store looks as well: without a schema, the search path comes first.
+  // Finds the table as the store does: without a schema, the search path comes first.
   const places = [`to_regclass('${leaseTable}')`, inSchema]
   const find = `SELECT coalesce(${(schema === undefined ? places : places.toReversed()).join(", ")})::text AS place`
   let table: unknown = null
   return Effect.fnUntraced(function* (client: PoolClient) {
-    // Looked for until there is one: it is made when somebody first campaigns.
+    // Repeats the search until the table exists. The first node that campaigns creates it.
     if (typeof table !== "string") table = (yield* query(client, { sql: find, parameters: [] }))?.["place"]
     if (typeof table !== "string") return 0
     const lock = { sql: `SELECT epoch FROM ${table} WHERE name = ?1 FOR KEY SHARE`, parameters: [election] }

@@ -55,7 +55,7 @@ export const sqliteFence = Effect.fn("sqliteFence")(function* (
   options: (typeof SqliteFenceOptions)["~type.make.in"]
 ): Effect.fn.Return<SqliteFence, FenceFailed, Scope.Scope> {
   const { election, path, timeout } = yield* checkOptions("fence/sqlite", SqliteFenceOptions, options)
-  const turn = yield* Semaphore.make(1)
+  const mutex = yield* Semaphore.make(1)
   /** Waits while the file is busy. */
   const run = <A>(statements: () => A): Effect.Effect<A, FenceFailed> =>
     attempt(statements, timeout).pipe(Effect.mapError((cause) => new FenceFailed({ resource: path, cause })))
@@ -81,7 +81,7 @@ export const sqliteFence = Effect.fn("sqliteFence")(function* (
             run(() => use(() => guarded.exec("COMMIT")))
           ),
         () => Effect.sync(() => (database.isOpen && database.isTransaction ? database.exec("ROLLBACK") : undefined))
-      ).pipe(turn.withPermits(1)),
+      ).pipe(mutex.withPermits(1)),
     run: (open, { parameters, sql }) => run(() => open.prepare(sql).run(...parameters))
   })
   return {

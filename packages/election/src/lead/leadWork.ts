@@ -9,8 +9,8 @@ import { type Leading, promiseWork } from "./promiseWork.ts"
 /** What the work threw. */
 export class WorkFailed extends Data.TaggedError("WorkFailed")<{ readonly cause: unknown }> {}
 
-/** How long work is waited for. */
-export interface Patience {
+/** How long to wait for the work to stop. */
+export interface StopTimeouts {
   readonly handOver: Duration.Duration
   /** Ends `handOver` after the process was told to stop. */
   readonly giveUp: Effect.Effect<void>
@@ -58,7 +58,7 @@ export const makeLeadWork = <A>(work: (leading: Leading) => Promise<A> | A) => {
     yield* setAside(false)
   })
 
-  const leadOnce = Effect.fnUntraced(function* ({ giveUp, handOver }: Patience) {
+  const leadOnce = Effect.fnUntraced(function* ({ giveUp, handOver }: StopTimeouts) {
     const election = yield* Election
     const scope = yield* Effect.scope
     let running: Fiber.Fiber<A, LeadershipLost | WorkFailed> | undefined
@@ -74,7 +74,7 @@ export const makeLeadWork = <A>(work: (leading: Leading) => Promise<A> | A) => {
     )
   }, Effect.scoped)
 
-  return { guardStore, run: (patience: Patience) => Effect.retry(leadOnce(patience), { while: isLost }) }
+  return { guardStore, run: (timeouts: StopTimeouts) => Effect.retry(leadOnce(timeouts), { while: isLost }) }
 }
 
 const start = Effect.fnUntraced(function* <A>(work: (leading: Leading) => Promise<A> | A, giveUp: Effect.Effect<void>) {

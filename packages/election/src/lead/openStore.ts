@@ -55,7 +55,7 @@ export const openStore = (
     if (/^(redis|valkey)/.test(url))
       return (await import("../stores/redis/redis.ts")).layerRedis({
         url: Redacted.make(url),
-        // Before the election gives a call up, so that a silent server is left in time for another try.
+        // Shorter than the election's own timeout, so that there is time to try another server if one does not respond.
         timeout: Math.min(2000, Duration.toMillis(lease) / 4)
       })
     return (await import("../stores/postgres/postgres.ts")).layerPostgres({ url: Redacted.make(url) })

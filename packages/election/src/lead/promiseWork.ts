@@ -19,8 +19,8 @@ export interface Leading {
   readonly check: () => void
 }
 
-/** How long a function may take to notice its signal before it is warned of. */
-const patience = "10 seconds"
+/** How long a function may take to notice its signal before a warning is logged. */
+const warnAfter = "10 seconds"
 
 /**
  * Runs the function with a signal that is aborted on interruption, and then waits for the function to end, so that its
@@ -48,7 +48,7 @@ export const promiseWork = <A, E>(
         Effect.promise(() => ended),
         Effect.andThen(giveUp, Effect.logWarning("work ignores its signal, and is no longer waited for")),
         Effect.logWarning("work goes on long after its signal was aborted").pipe(
-          Effect.delay(patience),
+          Effect.delay(warnAfter),
           Effect.andThen(Effect.never)
         )
       ])

@@ -42,7 +42,7 @@ export interface CoreDriver<Event, Act> {
 export const driveCore = Effect.fnUntraced(function* <Event, Act>(core: Core<Event, Act>) {
   const { nowMillis, settled = Effect.void } = core
   const context = yield* Effect.context()
-  const turn = Semaphore.makeUnsafe(1)
+  const mutex = Semaphore.makeUnsafe(1)
   let stepped = Latch.makeUnsafe()
   const due = Latch.makeUnsafe()
   // Starts at the first deadline, which the election of a short job never reaches.
@@ -83,7 +83,7 @@ export const driveCore = Effect.fnUntraced(function* <Event, Act>(core: Core<Eve
       yield* setAlarm
       return acts
     },
-    (stepping) => turn.withPermit(Effect.uninterruptible(stepping))
+    (stepping) => mutex.withPermit(Effect.uninterruptible(stepping))
   )
 
   const until = (holds: () => boolean): Effect.Effect<void> =>

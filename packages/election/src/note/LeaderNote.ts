@@ -63,7 +63,7 @@ export const makeOpenNote = Effect.fnUntraced(function* (
   const { term } = yield* LeaderLease
   const scope = yield* Effect.scope
   const text = yield* SubscriptionRef.make(found)
-  const turn = yield* Semaphore.make(1)
+  const mutex = yield* Semaphore.make(1)
   const change = Effect.fnUntraced(function* <E>(next: (text: string) => Effect.Effect<string, E>) {
     const before = yield* SubscriptionRef.get(text)
     const after = yield* next(before)
@@ -71,7 +71,7 @@ export const makeOpenNote = Effect.fnUntraced(function* (
     yield* write(after)
     yield* SubscriptionRef.set(text, after)
     return after
-  }, turn.withPermits(1))
+  }, mutex.withPermits(1))
   return {
     texts: SubscriptionRef.changes(text),
     change: (next) =>

@@ -40,7 +40,7 @@ export interface NoteVoter {
 export const openNoteFile = Effect.fnUntraced(function* (path: string) {
   const attempt = <A>(run: () => Promise<A>) =>
     Effect.tryPromise({ try: run, catch: (cause) => new NoteFileFailed({ path, cause }) })
-  const turn = yield* Semaphore.make(1)
+  const mutex = yield* Semaphore.make(1)
   let kept = yield* attempt(() => read(path))
   return {
     isBlank: () => isBlank(kept),
@@ -51,7 +51,7 @@ export const openNoteFile = Effect.fnUntraced(function* (path: string) {
         kept = next
         return answer
       },
-      turn.withPermits(1),
+      mutex.withPermits(1),
       Effect.uninterruptible
     )
   } satisfies NoteVoter

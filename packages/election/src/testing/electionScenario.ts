@@ -66,7 +66,7 @@ export const eventually = Effect.fnUntraced(function* (
   const world = yield* ElectionWorld
   const most = within ?? world.settling
   for (let step = 0; step <= steps; step++) {
-    // The first look lets no time pass: what needs none must be seen at once.
+    // The first poll lets no time pass, so a change that needs no time must be visible at once.
     yield* world.advance(step === 0 ? Duration.zero : Duration.divideUnsafe(most, steps))
     if (yield* condition) return
   }

@@ -44,16 +44,16 @@ export const groupMembersContract: ReadonlyArray<ContractCase<MembersWorld>> = [
     })
   },
   {
-    name: "a member that hangs is silent in the very next reading, and for longer in a later one",
+    name: "a member that hangs is unreachable in the very next reading, and for longer in a later one",
     run: Effect.gen(function* () {
       const { group, members } = yield* MembersWorld
       const { id, name } = followerIn((yield* healthy()).reading)
       yield* hang(name)
       const read = Effect.map(members.read(group), ({ reading }) => reading.members.find((member) => member.id === id))
       const first = yield* read
-      yield* expect(first?.answers === false && !first.isCaughtUp, `${name} to be silent`, first)
+      yield* expect(first?.answers === false && !first.isCaughtUp, `${name} to be unreachable`, first)
       const later = yield* read
-      yield* expect((later?.silentMillis ?? 0) > (first?.silentMillis ?? 0), "a longer silence", later)
+      yield* expect((later?.silentMillis ?? 0) > (first?.silentMillis ?? 0), "a longer time without a response", later)
     })
   },
   {

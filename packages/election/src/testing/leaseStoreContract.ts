@@ -122,17 +122,17 @@ const holding: ReadonlyArray<ContractCase<LeaseStore>> = [
     run: Effect.gen(function* () {
       const lease = yield* freshLease
       const stamps: Array<string> = []
-      const look = Effect.map(lease.read, (found) => stamps.push(stamp(found)))
+      const recordStamp = Effect.map(lease.read, (found) => stamps.push(stamp(found)))
       const epoch = yield* lease.taken("a#1")
-      yield* look
+      yield* recordStamp
       for (let times = 0; times < 3; times++) {
         yield* lease.renew("a#1", epoch)
-        yield* look
+        yield* recordStamp
       }
       yield* lease.release("a#1", epoch)
-      yield* look
+      yield* recordStamp
       yield* lease.taken("a#1")
-      yield* look
+      yield* recordStamp
       yield* expect(new Set(stamps).size === stamps.length, "states that differ", stamps)
     })
   },

@@ -85,13 +85,13 @@ const nodesAnswer = (cluster: FakeCluster, { query }: FakeRequest): Effect.Effec
   const parameters = new URLSearchParams(query)
   const timeout = /^(\d+)(ms|s)$/.exec(parameters.get("timeout") ?? "30s")
   if (timeout === null) return Effect.succeed({ status: 400, body: "timeout is not a valid duration" })
-  const patienceMillis = Number(timeout[1]) * (timeout[2] === "s" ? 1000 : 1)
+  const timeoutMillis = Number(timeout[1]) * (timeout[2] === "s" ? 1000 : 1)
   const nodes = [...cluster.nodes.values()].filter(({ voter }) => voter || parameters.has("nonvoters"))
   const items = nodes.map((node) => nodeItem(cluster, node))
   const isLegacy = cluster.legacyNodes || parameters.get("ver") !== "2"
   const answer = json(isLegacy ? Object.fromEntries(items.map((item) => [item.id, item])) : { nodes: items })
   const isDelayed = nodes.some(({ state }) => state === "hung")
-  return Effect.as(isDelayed ? Effect.sleep(patienceMillis) : Effect.void, answer)
+  return Effect.as(isDelayed ? Effect.sleep(timeoutMillis) : Effect.void, answer)
 }
 
 const nodeItem = (cluster: FakeCluster, { id, state, url, voter }: FakeNode) => ({

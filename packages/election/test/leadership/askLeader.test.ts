@@ -53,7 +53,7 @@ it.effect("without patience there is one try, and the error says what was missin
   })
 )
 
-it.effect("patience outlasts an election, a silent leader and a leader that is not ready", () =>
+it.effect("patience outlasts an election, an unreachable leader and a leader that is not ready", () =>
   Effect.gen(function* () {
     const { patiently, world } = start()
     const asking = yield* Effect.forkChild(patiently())

@@ -69,13 +69,13 @@ const make = Effect.fnUntraced(function* <A>(
   const { pullTimeout } = yield* checkOptions("VersionedDocument", Limits, {
     pullTimeout: options.pullTimeout ?? "5 seconds"
   })
-  const rider = `document:${name}`
+  const piggybackName = `document:${name}`
   const { seal, open } = makeDocumentCodec(name, schema, bytesMax)
   const copy = yield* makeDocumentCopy(name, yield* seal(initial.value, initial.version))
   const revision = () => copy.held().revision
 
   const pullCall = PeerCall.make({
-    name: rider,
+    name: piggybackName,
     reply: Schema.Json,
     timeout: pullTimeout,
     replyBytesMax: bytesMax + envelopeBytesMax
@@ -101,7 +101,7 @@ const make = Effect.fnUntraced(function* <A>(
 
   yield* pullCall.serve(calls, () => Effect.sync(() => ({ ...revision(), value: copy.held().json })))
   yield* heartbeats.ride({
-    name: rider,
+    name: piggybackName,
     audience: "everybody",
     maySkipRepeats: true,
     request: () => Effect.sync(revision),

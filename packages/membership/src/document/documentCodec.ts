@@ -26,7 +26,7 @@ export class DocumentInvalid extends Schema.TaggedError<DocumentInvalid>()("Docu
   }
 }
 
-/** A version and the digest of its content, as it rides on beats. */
+/** A version and the digest of its content, as piggybacked on heartbeats. */
 export const Revision = Schema.Struct({
   /** Whole number; a higher one replaces a lower one. */
   version: Schema.Int.check(Schema.isGreaterThanOrEqualTo(0)),

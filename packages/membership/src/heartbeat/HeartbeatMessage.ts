@@ -49,7 +49,7 @@ const envelope = {
 }
 
 /** What the piggybacks of one node say in a beat, by piggyback; at most 32. */
-export const RiderPayloads = Schema.Record(Schema.String, Schema.Json).check(
+export const PiggybackPayloads = Schema.Record(Schema.String, Schema.Json).check(
   Schema.isMaxProperties(32),
   Schema.makeFilter((riders) => Object.keys(riders).every(isPayloadName) || "a rider has a bad name")
 )
@@ -61,7 +61,7 @@ const RingReport = Schema.Struct({
   toAll: Schema.Boolean
 })
 
-const presence = { metadata: Metadata, riders: RiderPayloads, ring: Schema.optionalKey(RingReport) }
+const presence = { metadata: Metadata, riders: PiggybackPayloads, ring: Schema.optionalKey(RingReport) }
 
 /** A heartbeat. Its reply has the same fields. */
 export const Beat = Schema.TaggedStruct("Beat", { ...envelope, ...presence })

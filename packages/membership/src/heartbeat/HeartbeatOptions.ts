@@ -6,7 +6,7 @@ import { NodeId } from "../Membership.ts"
 import { duration, wrongOption } from "../platform/options.ts"
 import { Address, ClusterName } from "./HeartbeatMessage.ts"
 
-/** When beats go out and when silence means death, of every kind of heartbeats. */
+/** How often heartbeats are sent, and when an unreachable peer counts as dead. Every kind of heartbeats has these. */
 export const beatTiming = {
   /** The time between two rounds of heartbeats, and the timeout of each heartbeat: 10 ms to 1 min. Default 1 s. */
   interval: duration("1 second"),

@@ -71,6 +71,6 @@ export class Heartbeats extends Context.Service<
       readonly voters: ReadonlyArray<NodeId> | undefined
     }): Effect.Effect<void>
     /** Adds a piggyback until the scope closes. Dies when the name is taken. */
-    ride(rider: HeartbeatPiggyback): Effect.Effect<void, never, Scope.Scope>
+    ride(piggyback: HeartbeatPiggyback): Effect.Effect<void, never, Scope.Scope>
   }
 >()("@coterie/membership/Heartbeats") {}

@@ -14,7 +14,7 @@ const refused = Metric.counter("heartbeat_refused_total", {
   incremental: true
 })
 
-const riderFailures = Metric.counter("heartbeat_rider_failures_total", {
+const piggybackFailures = Metric.counter("heartbeat_rider_failures_total", {
   description: "Failures of the code that sends or reads a heartbeat's piggybacked data",
   incremental: true
 })
@@ -39,8 +39,8 @@ export const countRefused = (refusal: Refusal): Effect.Effect<void> =>
     Effect.logDebug("heartbeat request refused", { reason: refusal.reason, detail: refusal.detail })
   )
 
-export const countRiderFailure = (rider: string): Effect.Effect<void> =>
-  Metric.update(Metric.withAttributes(riderFailures, { rider }), 1)
+export const countPiggybackFailure = (name: string): Effect.Effect<void> =>
+  Metric.update(Metric.withAttributes(piggybackFailures, { rider: name }), 1)
 
 /** Counts payloads that no piggyback claimed. */
 export const countUnclaimed = (payloads: number): Effect.Effect<void> =>

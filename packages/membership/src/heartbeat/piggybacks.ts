@@ -4,7 +4,7 @@ import { Effect, type Schema, type Scope } from "effect"
 import type { NodeId } from "../Membership.ts"
 import { logSeldom } from "../platform/logSeldom.ts"
 import { isPayloadName } from "./HeartbeatMessage.ts"
-import { countRiderFailure, countUnclaimed } from "./heartbeatMetrics.ts"
+import { countPiggybackFailure, countUnclaimed } from "./heartbeatMetrics.ts"
 import type { HeartbeatPiggyback } from "./Heartbeats.ts"
 
 /** Payloads of one beat by piggyback. */
@@ -12,9 +12,9 @@ export type Payloads = Readonly<Record<string, Schema.Json>>
 
 /** All piggybacks as one. */
 export interface Piggybacks {
-  readonly ride: (rider: HeartbeatPiggyback) => Effect.Effect<void, never, Scope.Scope>
+  readonly ride: (piggyback: HeartbeatPiggyback) => Effect.Effect<void, never, Scope.Scope>
   readonly request: (peer: NodeId) => Effect.Effect<Payloads>
-  readonly maySkipRepeats: (rider: string) => boolean
+  readonly maySkipRepeats: (name: string) => boolean
   /** Whether a piggyback needs a beat to this peer in every round. */
   readonly needsEveryRound: (peer: NodeId) => boolean
   readonly onTick: Effect.Effect<void>
@@ -38,16 +38,16 @@ export const makePiggybacks = (isConfigured: (peer: NodeId) => boolean = () => t
 
   const gather = Effect.fnUntraced(function* (
     peer: NodeId,
-    ask: (rider: HeartbeatPiggyback) => Effect.Effect<Schema.Json | undefined>
+    ask: (piggyback: HeartbeatPiggyback) => Effect.Effect<Schema.Json | undefined>
   ) {
     const payloads: Array<readonly [string, Schema.Json]> = []
-    for (const rider of piggybacks.values()) {
-      if (!meets(rider, peer)) continue
+    for (const piggyback of piggybacks.values()) {
+      if (!meets(piggyback, peer)) continue
       const payload = yield* guarded(
-        rider.name,
-        Effect.suspend(() => ask(rider))
+        piggyback.name,
+        Effect.suspend(() => ask(piggyback))
       )
-      if (payload !== undefined) payloads.push([rider.name, payload])
+      if (payload !== undefined) payloads.push([piggyback.name, payload])
     }
     return Object.fromEntries(payloads)
   })
@@ -55,55 +55,55 @@ export const makePiggybacks = (isConfigured: (peer: NodeId) => boolean = () => t
   const count = (from: NodeId, payloads: Payloads) =>
     countUnclaimed(
       Object.keys(payloads).filter((name) => {
-        const rider = piggybacks.get(name)
-        return rider === undefined || !meets(rider, from)
+        const piggyback = piggybacks.get(name)
+        return piggyback === undefined || !meets(piggyback, from)
       }).length
     )
 
   return {
-    ride: (rider) =>
+    ride: (piggyback) =>
       Effect.acquireRelease(
         Effect.suspend(() => {
-          const { name } = rider
+          const { name } = piggyback
           if (piggybacks.has(name)) return Effect.die(`rider ${name} is already on this node`)
           if (!isPayloadName(name)) return Effect.die("the name of a rider is not a PayloadName")
-          piggybacks.set(name, rider)
+          piggybacks.set(name, piggyback)
           return Effect.void
         }),
-        () => Effect.sync(() => piggybacks.delete(rider.name))
+        () => Effect.sync(() => piggybacks.delete(piggyback.name))
       ),
-    request: (peer) => gather(peer, (rider) => rider.request(peer)),
+    request: (peer) => gather(peer, (piggyback) => piggyback.request(peer)),
     maySkipRepeats: (name) => piggybacks.get(name)?.maySkipRepeats === true,
     needsEveryRound: (peer) =>
-      [...piggybacks.values()].some((rider) => rider.maySkipRepeats !== true && meets(rider, peer)),
+      [...piggybacks.values()].some((piggyback) => piggyback.maySkipRepeats !== true && meets(piggyback, peer)),
     onTick: Effect.suspend(() =>
       Effect.forEach(piggybacks.values(), ({ name, onTick }) => guarded(name, onTick), { discard: true })
     ),
     onBeat: (from, payloads) =>
       Effect.andThen(
         count(from, payloads),
-        gather(from, (rider) => rider.onBeat(from, own(payloads, rider.name)))
+        gather(from, (piggyback) => piggyback.onBeat(from, own(payloads, piggyback.name)))
       ),
     onReply: (from, payloads, sent) =>
       Effect.andThen(
         count(from, payloads),
-        gather(from, (rider) => passReply(rider, from, own(payloads, rider.name), sent))
+        gather(from, (piggyback) => passReply(piggyback, from, own(payloads, piggyback.name), sent))
       )
   }
 }
 
-const passReply = (rider: HeartbeatPiggyback, from: NodeId, payload: Schema.Json | undefined, sent?: Payloads) => {
-  const wasLeftOut = rider.maySkipRepeats === true && sent !== undefined && !Object.hasOwn(sent, rider.name)
-  return wasLeftOut && payload === undefined ? Effect.undefined : Effect.as(rider.onReply(from, payload), undefined)
+const passReply = (piggyback: HeartbeatPiggyback, from: NodeId, payload: Schema.Json | undefined, sent?: Payloads) => {
+  const wasLeftOut = piggyback.maySkipRepeats === true && sent !== undefined && !Object.hasOwn(sent, piggyback.name)
+  return wasLeftOut && payload === undefined ? Effect.undefined : Effect.as(piggyback.onReply(from, payload), undefined)
 }
 
 const own = (payloads: Payloads, name: string) => (Object.hasOwn(payloads, name) ? payloads[name] : undefined)
 
-const guarded = <A>(rider: string, effect: Effect.Effect<A>): Effect.Effect<A | undefined> =>
+const guarded = <A>(name: string, effect: Effect.Effect<A>): Effect.Effect<A | undefined> =>
   Effect.catchDefect(effect, (defect) =>
-    Effect.logWarning("a heartbeat rider died", { rider, defect }).pipe(
-      logSeldom(`rider died: ${rider}`),
-      Effect.andThen(countRiderFailure(rider)),
+    Effect.logWarning("a heartbeat rider died", { rider: name, defect }).pipe(
+      logSeldom(`rider died: ${name}`),
+      Effect.andThen(countPiggybackFailure(name)),
       Effect.as(undefined)
     )
   )

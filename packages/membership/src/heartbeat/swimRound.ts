@@ -9,16 +9,16 @@ import type { Swim } from "../swim/Swim.ts"
 import { makeBeatFailures } from "./beatFailures.ts"
 import { beatChance, metPerRound } from "./core/beatChance.ts"
 import { swimBeat } from "./core/skippedBeats.ts"
-import { RiderPayloads } from "./HeartbeatMessage.ts"
+import { PiggybackPayloads } from "./HeartbeatMessage.ts"
 import { countRefused } from "./heartbeatMetrics.ts"
 import { refusal } from "./messageCodec.ts"
 import type { Payloads, Piggybacks } from "./piggybacks.ts"
 import type { SentPayloads } from "./sentPayloads.ts"
 
 /** A beat. The reply is null if the peer could not read it. */
-const beatCall = PeerCall.make({ name: "beat", request: RiderPayloads, reply: Schema.NullOr(RiderPayloads) })
+const beatCall = PeerCall.make({ name: "beat", request: PiggybackPayloads, reply: Schema.NullOr(PiggybackPayloads) })
 
-/** A beat times out before the next round begins, so that a silent peer still gets a beat in every round. */
+/** A beat times out before the next round begins, so that an unreachable peer still gets a beat in every round. */
 const deadlineShare = 0.95
 
 export interface SwimRoundParts {

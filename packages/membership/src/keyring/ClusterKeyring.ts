@@ -91,7 +91,7 @@ export const makeClusterKeyring = Effect.fnUntraced(function* (
                 detail: refused ?? undefined
               })),
               Effect.catch((error) =>
-                Effect.succeed<MemberRing>({ node, state, keys: undefined, detail: silence(error) })
+                Effect.succeed<MemberRing>({ node, state, keys: undefined, detail: describeFailure(error) })
               )
             ),
       { concurrency }
@@ -127,7 +127,7 @@ const mustBeSafe = (
   force: boolean
 ): Effect.Effect<void, KeyChangeFailed> => {
   const dead = rings.filter(({ state }) => state === "dead")
-  const silent = rings.filter(({ keys, state }) => state !== "dead" && keys === undefined)
+  const unreachable = rings.filter(({ keys, state }) => state !== "dead" && keys === undefined)
   const answered = rings.filter(({ keys }) => keys !== undefined)
   const busy = answered.find(({ detail }) => detail !== undefined)
   const holding = (isSealing: boolean) =>
@@ -141,7 +141,7 @@ const mustBeSafe = (
         ? `${namesOf(blocking)} would not understand key ${keyId}; install it first`
         : `key ${keyId} is in use on ${namesOf(blocking)}; use another key first`
     )
-  if (silent.length > 0) return refuse(`${namesOf(silent)} did not answer, and may need another key`)
+  if (unreachable.length > 0) return refuse(`${namesOf(unreachable)} did not answer, and may need another key`)
   return dead.length === 0 || force
     ? Effect.void
     : refuse(
@@ -157,5 +157,5 @@ const namesOf = (rings: ReadonlyArray<MemberRing>): string => {
   return names.join(", ") + (rings.length > namesMax ? ` and ${rings.length - namesMax} more` : "")
 }
 
-const silence = ({ detail, kind }: CallFailed): string =>
+const describeFailure = ({ detail, kind }: CallFailed): string =>
   kind === "unreadable" ? "sent a response that this version cannot read" : `did not answer (${kind}): ${detail}`

@@ -51,7 +51,7 @@ interface NamedRing {
 
 /** Makes the `OwnKeyring` of a running node that was started with the saved keys. */
 export const makeOwnKeyring = Effect.fn("OwnKeyring.make")(function* (ring: Keyring, { keys, save }: KeptKeyring) {
-  const turn = Semaphore.makeUnsafe(1)
+  const mutex = Semaphore.makeUnsafe(1)
   const own: NamedRing = { ring, keys: new Map() }
   // Installing a key that the ring holds changes nothing, and returns its id.
   for (const key of keys) yield* Effect.orDie(install(own, key))
@@ -70,7 +70,7 @@ export const makeOwnKeyring = Effect.fn("OwnKeyring.make")(function* (ring: Keyr
   // An interrupted change would be in memory but not on disk.
   return {
     list: ring.list,
-    change: (wanted) => Effect.uninterruptible(turn.withPermits(1)(change(wanted)))
+    change: (wanted) => Effect.uninterruptible(mutex.withPermits(1)(change(wanted)))
   } satisfies OwnKeyring
 })
 

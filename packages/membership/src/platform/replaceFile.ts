@@ -5,7 +5,7 @@ import { dirname, resolve } from "node:path"
 import process from "node:process"
 
 /** Windows refuses to sync a directory. NTFS journals a rename, but a power cut may still undo the latest one. */
-const canSyncFolders = (): boolean => process.platform !== "win32"
+const canSyncDirectories = (): boolean => process.platform !== "win32"
 
 /** The text is written beside the file. */
 const draftOf = (path: string): string => `${path}.new`
@@ -15,8 +15,8 @@ const draftOf = (path: string): string => `${path}.new`
  * once a power cut cannot undo it.
  */
 export const replaceFile = async (path: string, text: string, mode = 0o600): Promise<void> => {
-  const folder = dirname(path)
-  await makeFolder(folder)
+  const directory = dirname(path)
+  await makeFolder(directory)
   const file = await open(draftOf(path), "w", mode)
   try {
     await file.writeFile(text)
@@ -25,13 +25,13 @@ export const replaceFile = async (path: string, text: string, mode = 0o600): Pro
     await file.close()
   }
   await rename(draftOf(path), path)
-  await syncFolder(folder)
+  await syncFolder(directory)
 }
 
 /** Makes what happened in a directory survive a power cut. */
-export const syncFolder = async (folder: string): Promise<void> => {
-  if (!canSyncFolders()) return
-  const file = await open(folder, "r")
+export const syncFolder = async (directory: string): Promise<void> => {
+  if (!canSyncDirectories()) return
+  const file = await open(directory, "r")
   try {
     await file.sync()
   } catch (cause) {
@@ -49,11 +49,11 @@ const isUnsupported = (cause: unknown): boolean =>
  * Makes a directory and its parents, and syncs the new ones: one that vanished in a power cut would take its files
  * along.
  */
-export const makeFolder = async (folder: string, mode?: number): Promise<void> => {
+export const makeFolder = async (directory: string, mode?: number): Promise<void> => {
   // Runtimes differ in what `mkdir` returns for a relative path. On Windows, its result has a prefix that ours lacks.
-  const absolute = resolve(folder)
+  const absolute = resolve(directory)
   const topmost = await mkdir(absolute, { recursive: true, mode })
-  if (topmost === undefined || !canSyncFolders()) return
+  if (topmost === undefined || !canSyncDirectories()) return
   for (let made = absolute; made !== dirname(topmost); made = dirname(made)) await syncFolder(dirname(made))
 }
 
@@ -62,7 +62,7 @@ export const replaceFileSync = (path: string, text: string): void => {
   syncAfter(draftOf(path), "w", (file) => writeSync(file, text))
   renameSync(draftOf(path), path)
   try {
-    if (canSyncFolders()) syncAfter(dirname(path), "r", () => {})
+    if (canSyncDirectories()) syncAfter(dirname(path), "r", () => {})
   } catch (cause) {
     if (!isUnsupported(cause)) throw cause
   }

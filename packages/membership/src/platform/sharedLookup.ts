@@ -14,7 +14,7 @@ import { clearTimeout, setTimeout } from "node:timers"
 type Addresses = ReadonlyArray<LookupAddress>
 
 /** How long a lookup may take before the last addresses are used. */
-const patienceMillis = 200
+const lookupTimeoutMillis = 200
 
 /** Maximum number of names whose last addresses are kept. The least recently resolved gives way. */
 const namesMax = 4096
@@ -45,7 +45,7 @@ export const addressesOf = (name: string, hints: number = connectHints): Promise
   if (running !== undefined) return running
   const known = last.get(key)
   const answer = new Promise<Addresses>((resolve, reject) => {
-    const timer = known && setTimeout(resolve, patienceMillis, known)
+    const timer = known && setTimeout(resolve, lookupTimeoutMillis, known)
     const end = (): void => {
       clearTimeout(timer)
       pending.delete(key)

@@ -182,11 +182,11 @@ const hear = (visits: Visits, visit: Visit, message: StreamMessage): void => {
     visit.exchange = visits.exchanges
     visit.asker = message.sender
     asking.set(visit.exchange, visit)
-    return net.turn({ _tag: "SyncRequested", exchange: visit.exchange, request: message })
+    return net.dispatch({ _tag: "SyncRequested", exchange: visit.exchange, request: message })
   }
   if (message._tag === "SyncPush" && exchange !== undefined && !asking.has(exchange)) {
     const { entries, last } = message
-    net.turn({ _tag: "SyncEntries", exchange: undefined, from: peer.id, entries, differing: [], last })
+    net.dispatch({ _tag: "SyncEntries", exchange: undefined, from: peer.id, entries, differing: [], last })
     if (last) visit.leave(() => visit.stream.end())
     return
   }

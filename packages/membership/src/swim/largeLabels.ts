@@ -110,7 +110,7 @@ export const makeLargeLabels = Effect.fnUntraced(function* (
     announce: (labels) => {
       const hash = digest(labels)
       known.set(state.self.id, { hash, labels })
-      driver.turn({ _tag: "UpdateSelf", change: announcementOf(state, labels, hash) })
+      driver.dispatch({ _tag: "UpdateSelf", change: announcementOf(state, labels, hash) })
     },
     onNews: (news) => {
       if (news._tag !== "MemberChanged") return

@@ -42,7 +42,7 @@ export const makeOutboundStreams = (net: StreamNet): OutboundStreams => {
           answered.set(exchange, talk)
           talk.allow(lingerMillis(net.state))
         }
-        return net.turn({ _tag: "SyncEntries", exchange, from, entries, differing, last })
+        return net.dispatch({ _tag: "SyncEntries", exchange, from, entries, differing, last })
       }
       talk.drop()
       if (message._tag === "SyncRefused") return fail(`${address} does no push/pull: ${message.reason}`, message.reason)
@@ -91,7 +91,7 @@ export const makeOutboundStreams = (net: StreamNet): OutboundStreams => {
 }
 
 const failed = (net: StreamNet, exchange: number, { detail, isCurable, refusal }: SeedFailure): void =>
-  net.turn({ _tag: "SyncFailed", exchange, refused: refusal !== undefined, refusal, isCurable, detail })
+  net.dispatch({ _tag: "SyncFailed", exchange, refused: refusal !== undefined, refusal, isCurable, detail })
 
 const isSelf = (seed: string): SeedFailure => ({
   isRefused: false,
@@ -107,7 +107,7 @@ const strangersFirst = (net: StreamNet, addresses: ReadonlyArray<string>): Reado
 }
 
 const ping = (net: StreamNet, { address, seq, target, timeoutMillis }: StreamPing): void => {
-  const report = (answer: "ack" | "not_me" | "silence") => net.turn({ _tag: "StreamPinged", seq, answer })
+  const report = (answer: "ack" | "not_me" | "silence") => net.dispatch({ _tag: "StreamPinged", seq, answer })
   const { generation, incarnation, instance } = net.state.self
   const sender = { generation, instanceHash: instanceHash(instance), incarnation }
   ask(net, {

@@ -9,12 +9,12 @@ import type { Clock } from "effect"
 import { makeAlarm, nextBeat } from "../platform/alarm.ts"
 import { monotonicMillisOf } from "../platform/monotonicMillis.ts"
 
-/** The watch looks this often, in ms; it is late when it looks more than this after its time. */
+/** The watch polls this often, in ms. A poll that is delayed by more than this is late. */
 const watchMillis = 100
 
 /** One node's share in the watch. */
 export interface StallWatcher {
-  /** Ms for which the process has stood still until now; 0 when it has not. Says so again until the watch has looked. */
+  /** Ms for which the process has stood still until now; 0 when it has not. Says so again until the watch has polled. */
   readonly late: (nowMillis: number) => number
   readonly leave: () => void
 }
@@ -35,7 +35,7 @@ const lateBy = (millis: number): number => (millis > watchMillis ? millis : 0)
 type Check = (millis: number) => void
 
 interface Watch {
-  /** When the watch looks next, or should have looked. */
+  /** When the watch polls next, or should have polled. */
   readonly dueMillis: () => number
   readonly join: (check: Check) => void
   readonly leave: (check: Check) => void

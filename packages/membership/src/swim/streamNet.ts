@@ -34,7 +34,7 @@ export interface StreamNet {
   readonly state: SwimState
   readonly trust: FrameTrust
   readonly transport: SwimTransport["Service"]
-  readonly turn: (event: SwimEvent) => void
+  readonly dispatch: (event: SwimEvent) => void
   /** Where calls and their answers go. */
   readonly calls: () => CallInlet
   /** An alarm that is not set. */

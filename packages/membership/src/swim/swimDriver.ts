@@ -27,18 +27,18 @@ export interface DriverParts {
   readonly perform: (effect: Exclude<SwimEffect, { _tag: "DrainInbox" }>) => void
   /** Lets the packets in that wait in the sockets. */
   readonly drain: Effect.Effect<void>
-  /** Called after every turn. */
+  /** Called after every step. */
   readonly settled: () => void
-  /** Called after every turn that a timer began, also a late one, with the time that it took in ms. */
+  /** Called after every step that a timer began, also a late one, with the time that it took in ms. */
   readonly ticked: (tookMillis: number) => void
-  /** A turn died; the node goes on with the next. */
+  /** Called when a step throws. The node continues with the next event. */
   readonly died: (defect: unknown) => void
 }
 
 /** Runs a core in real time. */
 export interface SwimDriver {
   /** Applies an event now, or right after the one that is being applied. */
-  readonly turn: (event: SwimEvent) => void
+  readonly dispatch: (event: SwimEvent) => void
   readonly nowMillis: () => number
   /** Sets the first alarm. */
   readonly start: () => void
@@ -60,9 +60,9 @@ export const makeSwimDriver = (parts: DriverParts): SwimDriver => {
       else parts.perform(effect)
     }
   }
-  const queue = makeTurnQueue((event) => attempt(parts, () => apply(event)))
+  const queue = makeEventQueue((event) => attempt(parts, () => apply(event)))
 
-  const turn = (event: SwimEvent): void => {
+  const dispatch = (event: SwimEvent): void => {
     if (isStopped) return
     if (queue.isBusy()) return queue.add(event)
     // What comes before the late watch tells of a stall as well as the watch would.
@@ -74,11 +74,11 @@ export const makeSwimDriver = (parts: DriverParts): SwimDriver => {
     setAlarm()
   }
 
-  /** A process that stalls all the time gets only late turns, and they are progress too. */
+  /** A process that stalls all the time gets only late ticks, which count as progress too. */
   const tick = (stalledMillis: number): void => {
     const startMillis = nowMillis()
     tickedMillis = startMillis
-    turn(stalledMillis > 0 ? { _tag: "Stalled", millis: stalledMillis } : { _tag: "Tick" })
+    dispatch(stalledMillis > 0 ? { _tag: "Stalled", millis: stalledMillis } : { _tag: "Tick" })
     attempt(parts, () => parts.ticked(nowMillis() - startMillis))
   }
 
@@ -116,10 +116,10 @@ export const makeSwimDriver = (parts: DriverParts): SwimDriver => {
     alarm.clear()
     watcher?.leave()
   }
-  return { turn, nowMillis, start, stop }
+  return { dispatch, nowMillis, start, stop }
 }
 
-/** One turn's defect must not take the next one with it. */
+/** A defect in one step must not prevent the next step. */
 const attempt = ({ died }: Pick<DriverParts, "died">, act: () => void): void => {
   try {
     act()
@@ -128,8 +128,8 @@ const attempt = ({ died }: Pick<DriverParts, "died">, act: () => void): void => 
   }
 }
 
-/** Events in their order, one at a time: one that comes while another is applied waits for it. */
-const makeTurnQueue = (apply: (event: SwimEvent) => void) => {
+/** Applies events in order, one at a time. An event that arrives during a step waits until that step ends. */
+const makeEventQueue = (apply: (event: SwimEvent) => void) => {
   const waiting: Array<SwimEvent> = []
   let isBusy = false
   return {

@@ -25,7 +25,7 @@ export interface Passages {
   readonly leave: Effect.Effect<void>
   /** Takes notice of what the core tells. */
   readonly onNews: (news: SwimNews) => void
-  /** Takes notice of what a turn has ended. */
+  /** Completes the join or leave that a step has ended. */
   readonly settled: () => void
 }
 
@@ -58,11 +58,11 @@ export const makePassages = (state: SwimState, driver: SwimDriver): Passages => 
         const detail = failure ?? "no seed answered"
         resume(answered > 0 ? Effect.succeed(answered) : Effect.fail(new JoinFailed({ addresses: seeds, detail })))
       }
-      driver.turn({ _tag: "Join", seeds })
+      driver.dispatch({ _tag: "Join", seeds })
       return Effect.sync(() => (settle = undefined))
     })
 
-  /** `isWanted` is asked when the turn of this join has come. */
+  /** `isWanted` is asked when this join is about to start. */
   const joinIf = (seeds: ReadonlyArray<string>, isWanted: () => boolean) =>
     Effect.flatMap(checkSeeds(seeds), (addresses) => {
       const wanted = Effect.suspend(() => (isWanted() ? attempt(addresses) : Effect.succeed(0)))
@@ -78,7 +78,7 @@ export const makePassages = (state: SwimState, driver: SwimDriver): Passages => 
       ),
     lastJoin: () => last,
     leave: Effect.suspend(() => {
-      driver.turn({ _tag: "Leave" })
+      driver.dispatch({ _tag: "Leave" })
       return departed
     }),
     onNews: (news) => {

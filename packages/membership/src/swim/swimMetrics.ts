@@ -10,7 +10,10 @@ import type { RefusalReason } from "./core/wire/refusal.ts"
 import type { FrameTrust } from "./seal/frameTrust.ts"
 import type { StreamFault } from "./streamNet.ts"
 
-/** The four metrics of the protocol's loop; an iteration is a turn that the timer began, and an error a turn that died. */
+/**
+ * The four metrics of the protocol's loop; an iteration is a step that the timer began, and an error is a step that
+ * threw.
+ */
 export const swimLoop = makeLoopMetrics<"defect" | "generation_file">("swim_loop")
 
 /** Nodes that run, by the registry in which they are shown. */

@@ -34,7 +34,7 @@ export interface SwimNodeParts {
   readonly saveGeneration: (generation: number) => void
   readonly onNews: (news: SwimNews) => void
   readonly onPeerRefused: (refused: PeerRefused) => void
-  /** Called after every turn. */
+  /** Called after every step. */
   readonly settled: () => void
 }
 
@@ -80,7 +80,7 @@ export const makeSwimNode = Effect.fnUntraced(function* (parts: SwimNodeParts) {
     transport,
     alarm: (ring) => makeAlarm(clock, ring),
     run,
-    turn: (event) => driver.turn(event),
+    dispatch: (event) => driver.dispatch(event),
     calls: () => calls,
     countRefused,
     peerRefused: parts.onPeerRefused,
@@ -104,7 +104,7 @@ export const makeSwimNode = Effect.fnUntraced(function* (parts: SwimNodeParts) {
   })
 
   const onPacket = makeOnPacket({ packets, metrics, driver, calls, countRefused })
-  const onUnreachable = (address: string) => driver.turn({ _tag: "SendFailed", address })
+  const onUnreachable = (address: string) => driver.dispatch({ _tag: "SendFailed", address })
   const handler = { onPacket, onUnreachable, onStream: inbound.accept }
   return {
     state,
@@ -116,18 +116,18 @@ export const makeSwimNode = Effect.fnUntraced(function* (parts: SwimNodeParts) {
   } satisfies SwimNode
 })
 
-/** Counts the turns of the timer, and brings the metrics up to date now and then. */
+/** Counts the timer's steps, and brings the metrics up to date now and then. */
 const makeReporter = (context: Context.Context<never>, metrics: SwimMetrics, nowMillis: () => number) => {
   let reportedMillis = -Infinity
-  let turns = 0
+  let steps = 0
   let lastMillis = 0
   const report = (): void => {
-    if (turns > 0) swimLoop.completedUnsafe(turns, Duration.millis(lastMillis), context)
-    turns = 0
+    if (steps > 0) swimLoop.completedUnsafe(steps, Duration.millis(lastMillis), context)
+    steps = 0
     metrics.report()
   }
   const ticked = (tookMillis: number): void => {
-    turns += 1
+    steps += 1
     lastMillis = tookMillis
     const now = nowMillis()
     if (now - reportedMillis < reportMillis) return
@@ -145,7 +145,7 @@ interface Ears {
   readonly countRefused: (refused: Refused) => void
 }
 
-/** What a packet says goes to the core, except for calls, beside which facts may ride all the same. */
+/** Passes a packet to the core. Of a call's packet, the core gets only the piggybacked gossip. */
 const makeOnPacket =
   ({ calls, countRefused, driver, metrics, packets }: Ears): SwimTransportHandler["onPacket"] =>
   (packet, address) => {
@@ -155,8 +155,8 @@ const makeOnPacket =
     const { sealed, sender } = opened
     const { gossip, message } = opened.body
     const received = { _tag: "Received", from: sender.id, address, sealed, gossip } as const
-    if (!isCallMessage(message)) return driver.turn({ ...received, message })
-    if (gossip.length > 0) driver.turn({ ...received, message: gossipOnly })
+    if (!isCallMessage(message)) return driver.dispatch({ ...received, message })
+    if (gossip.length > 0) driver.dispatch({ ...received, message: gossipOnly })
     calls.hear({ from: sender, address }, message)
   }
 

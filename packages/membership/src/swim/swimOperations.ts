@@ -25,13 +25,13 @@ export const makeSwimOperations = (
   return Swim.of({
     setAddress: Effect.fn("Swim.setAddress")(function* (address) {
       if (state.admit({ ...state.self, address }) !== undefined) return yield* new AddressInvalid({ address })
-      driver.turn({ _tag: "UpdateSelf", change: { address } })
+      driver.dispatch({ _tag: "UpdateSelf", change: { address } })
     }),
     forceLeave: Effect.fn("Swim.forceLeave")(function* (id) {
       const isEarlier = earlierDeaths(state).some(({ fact }) => fact.id === id)
       const standing = memberView(state, id)?.standing ?? (isEarlier ? "dead" : "unknown")
       if (standing !== "dead") return yield* new NotDead({ id, state: standing })
-      driver.turn({ _tag: "ForceLeave", id })
+      driver.dispatch({ _tag: "ForceLeave", id })
     }),
     broadcast: makeBroadcast(node, publisher),
     events: publisher.events,
@@ -80,7 +80,7 @@ const makeBroadcast = ({ driver, state }: SwimNode, publisher: SwimPublisher): S
     if (state.phase !== "member") {
       return yield* refuse("not_a_member", `this node is ${state.phase}`)
     }
-    driver.turn({ _tag: "Broadcast", name, payload: Uint8Array.from(payload) })
+    driver.dispatch({ _tag: "Broadcast", name, payload: Uint8Array.from(payload) })
     switch (publisher.takeRefusedBroadcast()) {
       case "QueueFull":
         return yield* refuse("queue_full", "too many broadcasts are on their way; try again later")

@@ -1,6 +1,6 @@
 /**
- * What every `Heartbeats` promises its riders, checked between two configured members that see each other. Takes some
- * rounds of real time.
+ * What every `Heartbeats` promises its piggybacks, checked between two configured members that see each other. Takes
+ * some rounds of real time.
  */
 import { strict as assert } from "node:assert"
 
@@ -35,9 +35,9 @@ export const heartbeatsContract: ReadonlyArray<ContractCase<HeartbeatsWorld>> = 
       const { one, other } = yield* HeartbeatsWorld
       const heard = yield* Queue.unbounded<string>()
       const say = (line: string) => Effect.asVoid(Queue.offer(heard, line))
-      yield* other.ride({ ...silent, onBeat: (from, payload) => Effect.succeed({ [from]: payload ?? null }) })
+      yield* other.ride({ ...noPayload, onBeat: (from, payload) => Effect.succeed({ [from]: payload ?? null }) })
       yield* one.ride({
-        ...silent,
+        ...noPayload,
         request: (peer) => Effect.as(say(`asked for ${peer}`), { beat: 1 }),
         onTick: say("tick"),
         onReply: (from, payload) => say(`${from} answered ${JSON.stringify(payload)}`)
@@ -50,20 +50,20 @@ export const heartbeatsContract: ReadonlyArray<ContractCase<HeartbeatsWorld>> = 
     })
   },
   {
-    name: "shows a rider the beats that have nothing for it",
+    name: "shows a piggyback the beats that have nothing for it",
     run: Effect.gen(function* () {
       const { one, other } = yield* HeartbeatsWorld
       const heard = yield* Queue.unbounded<string>()
-      yield* one.ride({ ...silent, name: "talker", request: () => Effect.succeed(1) })
+      yield* one.ride({ ...noPayload, name: "talker", request: () => Effect.succeed(1) })
       yield* other.ride({
-        ...silent,
+        ...noPayload,
         onBeat: (from, payload) => Effect.as(Queue.offer(heard, `${from}: ${JSON.stringify(payload)}`), undefined)
       })
       assert.equal(yield* Queue.take(heard), `${one.self}: undefined`)
     })
   },
   {
-    name: "goes on when a rider dies",
+    name: "goes on when a piggyback dies",
     run: Effect.gen(function* () {
       const { one, other } = yield* HeartbeatsWorld
       const heard = yield* Queue.unbounded<string>()
@@ -76,9 +76,9 @@ export const heartbeatsContract: ReadonlyArray<ContractCase<HeartbeatsWorld>> = 
         onReply: () => dies
       }
       for (const member of [one, other]) yield* member.ride(broken)
-      yield* other.ride(silent)
+      yield* other.ride(noPayload)
       yield* one.ride({
-        ...silent,
+        ...noPayload,
         request: () => Effect.succeed(1),
         onReply: (from) => Effect.asVoid(Queue.offer(heard, from))
       })
@@ -86,23 +86,23 @@ export const heartbeatsContract: ReadonlyArray<ContractCase<HeartbeatsWorld>> = 
     })
   },
   {
-    name: "has one rider of a name, until its scope closes",
+    name: "has one piggyback of a name, until its scope closes",
     run: Effect.gen(function* () {
       const { one } = yield* HeartbeatsWorld
       yield* Effect.scoped(
         Effect.gen(function* () {
-          yield* one.ride(silent)
-          assert.ok(Exit.isFailure(yield* Effect.exit(Effect.scoped(one.ride(silent)))))
+          yield* one.ride(noPayload)
+          assert.ok(Exit.isFailure(yield* Effect.exit(Effect.scoped(one.ride(noPayload)))))
         })
       )
-      yield* one.ride(silent)
-      assert.ok(Exit.isFailure(yield* Effect.exit(Effect.scoped(one.ride({ ...silent, name: "No Name" })))))
+      yield* one.ride(noPayload)
+      assert.ok(Exit.isFailure(yield* Effect.exit(Effect.scoped(one.ride({ ...noPayload, name: "No Name" })))))
     })
   }
 ]
 
-/** A rider that says nothing. */
-const silent: HeartbeatPiggyback = {
+/** A piggyback that sends nothing. */
+const noPayload: HeartbeatPiggyback = {
   name: "rider",
   request: () => Effect.undefined,
   onTick: Effect.void,

@@ -78,7 +78,7 @@ const hostAddresses = Effect.fnUntraced(function* ({ host, port }: HostPort, nam
 
 /** The addresses of all targets that have some; fails only when no target has. */
 const serviceAddresses = Effect.fnUntraced(function* (service: string, names: NameService) {
-  const targets = yield* inTurn(yield* ask(() => names.services(service)))
+  const targets = yield* inTryOrder(yield* ask(() => names.services(service)))
   if (targets.length === 0) return yield* Effect.fail("it has no address: the record names no target")
   const one = yield* Deferred.make<void>()
   const late = Effect.andThen(Deferred.await(one), Effect.sleep(othersWait))
@@ -102,7 +102,7 @@ const serviceAddresses = Effect.fnUntraced(function* (service: string, names: Na
  * Targets in the order to try them: by priority, and at random by weight within one, so that no few that are down are
  * always the first.
  */
-const inTurn = (targets: ReadonlyArray<ServiceTarget>): Effect.Effect<ReadonlyArray<ServiceTarget>> =>
+const inTryOrder = (targets: ReadonlyArray<ServiceTarget>): Effect.Effect<ReadonlyArray<ServiceTarget>> =>
   Effect.forEach(targets, (target) =>
     // The smallest of exponential draws is each one's with a chance in proportion to its weight.
     Effect.map(Random.next, (random) => ({ target, draw: -Math.log(1 - random) / (target.weight + 0.01) }))

@@ -24,7 +24,7 @@ export const streamNet = Effect.gen(function* () {
     transport: yield* (yield* makeSwimMemoryNetwork).endpoint("a"),
     alarm: (ring) => makeAlarm(clock, ring),
     run: yield* FiberSet.makeRuntime(),
-    turn: () => undefined,
+    dispatch: () => undefined,
     calls: () => ({ hear: () => undefined, bytesMax: () => 0 }),
     countRefused: () => undefined,
     peerRefused: () => undefined,

@@ -24,7 +24,7 @@ const syncing = Effect.gen(function* () {
   const stream = { write: () => undefined, end: () => undefined, destroy: () => undefined }
   const streams = makeOutboundStreams({
     ...net,
-    turn: ({ _tag }) => void told.push(_tag),
+    dispatch: ({ _tag }) => void told.push(_tag),
     transport: {
       ...net.transport,
       isAddress: () => false,

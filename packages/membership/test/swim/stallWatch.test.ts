@@ -10,7 +10,7 @@ const pass = (millis: number) =>
   Effect.forEach(Array.from({ length: millis / 10 }), () => TestClock.adjust("10 millis"), { discard: true })
 
 describe("watchStalls", () => {
-  it.effect("says how late it is while it is late, also as that grows, and tells every node when it looks", () =>
+  it.effect("says how late it is while it is late, also as that grows, and tells every node when it polls", () =>
     Effect.gen(function* () {
       const { clock, jump, nowMillis } = yield* jumpingClock
       const told: Array<string> = []
@@ -32,7 +32,7 @@ describe("watchStalls", () => {
     })
   )
 
-  it.effect("looks once for all nodes, and not at all when all have left", () =>
+  it.effect("polls once for all nodes, and not at all when all have left", () =>
     Effect.gen(function* () {
       const { clock, jump, nowMillis, sleeps } = yield* jumpingClock
       const watchers = Array.from({ length: 10 }, () => watchStalls(clock, () => assert.fail("no stall")))

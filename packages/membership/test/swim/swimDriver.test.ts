@@ -26,7 +26,7 @@ it.effect("a process that stalls again and again still counts the turns of its l
   }).pipe(isolated)
 )
 
-it.effect("a node that probes seldom still counts a turn of its loop every 4 s", () =>
+it.effect("a node that probes seldom still counts a step of its loop every 4 s", () =>
   Effect.gen(function* () {
     const network = yield* makeSwimMemoryNetwork
     yield* startSwimMember(network.layer("memory://a"), { self: "a", profile: "wan" })

@@ -28,8 +28,8 @@ export const inSeconds = (millis: number): string => {
   return `${tenths < 100 ? tenths / 10 : Math.floor(tenths / 10)} s`
 }
 
-/** How long a member that is not alive has been silent. */
-export const silence = (contact: Contact | undefined, nowMillis: number, deadAfterMillis: number): string =>
+/** How long a member that is not alive has been unreachable. */
+export const describeLastContact = (contact: Contact | undefined, nowMillis: number, deadAfterMillis: number): string =>
   contact === undefined
     ? "not seen yet"
     : `unreachable for ${inSeconds(nowMillis - contact.lastSeenMillis)}; dead after ${inSeconds(deadAfterMillis)}`

@@ -7,12 +7,12 @@ export interface Contact {
   readonly liveSinceMillis: number
 }
 
-/** Contact after more than `deadAfterMillis` of silence starts a new streak; silence of exactly that long does not. */
+/** Contact after a gap of more than `deadAfterMillis` starts a new streak. A gap of exactly that length does not. */
 export const contact = (known: Contact | undefined, nowMillis: number, deadAfterMillis: number): Contact => {
   const unbroken = known !== undefined && nowMillis - known.lastSeenMillis <= deadAfterMillis
   return { lastSeenMillis: nowMillis, liveSinceMillis: unbroken ? known.liveSinceMillis : nowMillis }
 }
 
-/** Whether the last contact is recent. Silence of exactly `deadAfterMillis` is death. */
+/** Whether the last contact is recent. After exactly `deadAfterMillis` without contact, the member is dead. */
 export const isLive = (known: Contact | undefined, nowMillis: number, deadAfterMillis: number): boolean =>
   known !== undefined && known.lastSeenMillis > nowMillis - deadAfterMillis

@@ -10,7 +10,7 @@ import { Unauthorized } from "../../ConsensusGroups.ts"
 import { asciiLines } from "../asciiLines.ts"
 
 /** Where the kubelet puts the files of the pod's ServiceAccount. */
-const accountFolder = "/var/run/secrets/kubernetes.io/serviceaccount"
+const accountDirectory = "/var/run/secrets/kubernetes.io/serviceaccount"
 
 /** What may be set instead of the pod's own values. */
 export interface AccessOptions {
@@ -30,7 +30,7 @@ export interface KubernetesAccess {
 
 /** Finds the API server. Outside a pod, and where a file cannot be read, that is a defect (`OptionInvalid`). */
 export const findAccess = Effect.fnUntraced(function* (options: AccessOptions) {
-  const { caFile = `${accountFolder}/ca.crt`, tokenFile = `${accountFolder}/token` } = options
+  const { caFile = `${accountDirectory}/ca.crt`, tokenFile = `${accountDirectory}/token` } = options
   const origin = options.url ?? podOrigin()
   if (origin === undefined) return yield* refuse("url", outsidePod)
   const isPlain = origin.startsWith("http:")
@@ -43,7 +43,7 @@ export const findAccess = Effect.fnUntraced(function* (options: AccessOptions) {
   yield* orRefuse(credentials)
   return {
     origin: new URL(origin).origin,
-    namespace: options.namespace ?? (yield* orRefuse(read("namespace", `${accountFolder}/namespace`))),
+    namespace: options.namespace ?? (yield* orRefuse(read("namespace", `${accountDirectory}/namespace`))),
     credentials: Effect.mapError(credentials, ({ detail }) => new Unauthorized({ detail }))
   } satisfies KubernetesAccess
 })
@@ -63,7 +63,7 @@ interface Unreadable {
 }
 
 const read = (option: string, file: string): Effect.Effect<string, Unreadable> => {
-  const remedy = file.startsWith(accountFolder)
+  const remedy = file.startsWith(accountDirectory)
     ? `; give the pod automountServiceAccountToken: true, or set ${option}`
     : ""
   const unreadable = (why: unknown) => ({ option, detail: `cannot read ${file} (${String(why)})${remedy}` })

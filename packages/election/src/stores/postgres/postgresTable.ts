@@ -40,8 +40,8 @@ export const makePostgresTable = Effect.fnUntraced(function* (run: RunStatement,
   const isReadOnly = yield* ReadOnly
   let wasThere = false
   const find = Effect.gen(function* () {
-    const look = choose(run, schema, isReadOnly ? "SELECT" : "UPDATE")
-    const { isThere, outsiders, role, schema: chosen } = yield* look
+    const findSchema = choose(run, schema, isReadOnly ? "SELECT" : "UPDATE")
+    const { isThere, outsiders, role, schema: chosen } = yield* findSchema
     const place = { role, table: tableIn(chosen) }
     if (!isThere) {
       if (wasThere) return yield* new ProtocolViolation({ detail: `${place.table} was there and is gone` })
@@ -49,7 +49,7 @@ export const makePostgresTable = Effect.fnUntraced(function* (run: RunStatement,
       yield* create(run, place, chosen)
     }
     wasThere = true
-    if (!isReadOnly) yield* shutOut(run, place.table, isThere ? outsiders : (yield* look).outsiders)
+    if (!isReadOnly) yield* shutOut(run, place.table, isThere ? outsiders : (yield* findSchema).outsiders)
     yield* Ref.set(known, place)
     return place
   })

@@ -85,9 +85,14 @@ const makeSql = Effect.fnUntraced(function* ({ auth, timeout, tls, urls }: typeo
         Effect.mapError((silence: Silence): Failure => silence),
         Effect.flatMap((answer) => readResult(answer, passwordsIn(headers)))
       )
-  const patienceMillis = Math.ceil(Duration.toMillis(timeout) / 8)
+  const linearizableTimeoutMillis = Math.ceil(Duration.toMillis(timeout) / 8)
   const read = (origin: string, level: string, statement: SqlStatement) =>
-    ask(origin, "/db/query", `level=${level}&linearizable_timeout=${patienceMillis}ms&associative`, statement)
+    ask(
+      origin,
+      "/db/query",
+      `level=${level}&linearizable_timeout=${linearizableTimeoutMillis}ms&associative`,
+      statement
+    )
   return {
     /** Rows changed. */
     execute: (statement: SqlStatement) =>

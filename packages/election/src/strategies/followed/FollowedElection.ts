@@ -10,7 +10,7 @@ import { explainCall } from "../../leadership/clusterLeader.ts"
 import { reportDeaths } from "../../leadership/deathNotices.ts"
 import type { LeadershipExplanation } from "../../leadership/LeadershipExplanation.ts"
 import { hintCall, leadershipCall, noVote } from "./answerFollowers.ts"
-import { answerAfterReset, bestAnswer, calmMillis, isSure, restMillis, type VoterAnswer } from "./core/following.ts"
+import { answerAfterReset, bestAnswer, quietMillis, isSure, restMillis, type VoterAnswer } from "./core/following.ts"
 
 /** Options of `FollowedElection`, such as the voters to ask. */
 export interface FollowOptions {
@@ -100,22 +100,22 @@ const follow = Effect.fnUntraced(function* (
 ) {
   const { deadAfter, interval } = options
   const warnNoVoters = makeWarnNoVoters(self, options)
-  /** Start of the first round that nobody has answered; pauses in between are nobody's silence. */
-  let silentSinceMillis: number | undefined
-  const calm = yield* makeCalm
+  /** Start of the first round that no voter has answered. Pauses between answered rounds don't count. */
+  let unansweredSinceMillis: number | undefined
+  const quiet = yield* makeQuietPeriod
   const onceItLasts = makeOnceItLasts(deadAfter)
 
-  const look = Effect.gen(function* () {
+  const poll = Effect.gen(function* () {
     const nowMillis = yield* monotonicMillis
-    if (calm.lasts(nowMillis)) return
-    const noteAnswer = calm.ask(nowMillis)
-    silentSinceMillis ??= nowMillis
+    if (quiet.lasts(nowMillis)) return
+    const noteAnswer = quiet.ask(nowMillis)
+    unansweredSinceMillis ??= nowMillis
     const { leader, term } = (yield* SubscriptionRef.get(told)).leadership
     // A response with a smaller term is out of date, unless a majority has given only such for `deadAfter`.
     const isCurrent = (said: VoterAnswer) => said.term >= term
     const answers = yield* askVoters(leadershipCall, {
       // The leader knows best, but routine questions are shared among all voters.
-      first: calm.isUnbroken() ? undefined : leader,
+      first: quiet.isUnbroken() ? undefined : leader,
       isEnough: (said) => said !== noVote && isCurrent(said) && isSure(said)
     })
     const known = answers.filter((said) => said !== noVote)
@@ -125,8 +125,8 @@ const follow = Effect.fnUntraced(function* (
     const afterReset = onceItLasts(older, nowMillis)
     const now = current ?? afterReset
     if (now === undefined) return
-    silentSinceMillis = undefined
-    noteAnswer(calmMillis(now, options.voters, yield* members))
+    unansweredSinceMillis = undefined
+    noteAnswer(quietMillis(now, options.voters, yield* members))
     const leadership = {
       leader: now.leader ?? undefined,
       term: now === current ? Math.max(term, now.term) : now.term
@@ -134,22 +134,22 @@ const follow = Effect.fnUntraced(function* (
     yield* SubscriptionRef.set(told, { quorum: now.quorum, leadership })
   })
   const pause = Effect.map(members, (all) => restMillis(Duration.toMillis(interval), all))
-  yield* look.pipe(
+  yield* poll.pipe(
     Effect.andThen(Effect.flatMap(pause, Effect.sleep)),
     Effect.forever,
     keepRunning("election"),
     Effect.forkScoped
   )
 
-  const forgetWhenSilent = Effect.gen(function* () {
-    const silentMillis = (yield* monotonicMillis) - (silentSinceMillis ?? Infinity)
-    if (silentMillis < Duration.toMillis(deadAfter)) return
+  const forgetWhenUnanswered = Effect.gen(function* () {
+    const unansweredMillis = (yield* monotonicMillis) - (unansweredSinceMillis ?? Infinity)
+    if (unansweredMillis < Duration.toMillis(deadAfter)) return
     yield* SubscriptionRef.update(told, ({ leadership: { term } }) => ({
       quorum: noQuorum(options),
       leadership: { leader: undefined, term }
     }))
   })
-  yield* Effect.forkScoped(Effect.repeat(forgetWhenSilent, Schedule.spaced(interval)))
+  yield* Effect.forkScoped(Effect.repeat(forgetWhenUnanswered, Schedule.spaced(interval)))
 })
 
 /** Passes a round's answer on only if every round has had one for this long. */
@@ -162,12 +162,12 @@ const makeOnceItLasts = (duration: Duration.Duration) => {
 }
 
 /**
- * Spares the voters questions while all of them live and the last answer promised a hint. The hint ends the calm. So
- * does any change of membership, because a voter that is dead or cut off sends no hint.
+ * Spares the voters questions while all of them live and the last answer promised a hint. The hint ends the quiet
+ * period. So does any change of membership, because a voter that is dead or cut off sends no hint.
  */
-const makeCalm = Effect.gen(function* () {
-  let calm = { untilMillis: -Infinity }
-  const end = Effect.sync(() => void (calm = { untilMillis: -Infinity }))
+const makeQuietPeriod = Effect.gen(function* () {
+  let quiet = { untilMillis: -Infinity }
+  const end = Effect.sync(() => void (quiet = { untilMillis: -Infinity }))
   yield* hintCall.serve(yield* PeerCalls, () => end)
   yield* (yield* Membership).changes.pipe(
     Stream.runForEach(() => end),
@@ -175,15 +175,15 @@ const makeCalm = Effect.gen(function* () {
     Effect.forkScoped({ startImmediately: true })
   )
   return {
-    lasts: (nowMillis: number): boolean => nowMillis < calm.untilMillis,
-    /** Whether nothing has happened since the last calm began. */
-    isUnbroken: (): boolean => calm.untilMillis > -Infinity,
+    lasts: (nowMillis: number): boolean => nowMillis < quiet.untilMillis,
+    /** Whether nothing has happened since the last quiet period began. */
+    isUnbroken: (): boolean => quiet.untilMillis > -Infinity,
     /**
-     * Starts a question; pass the calm that its answer allows to the returned function. If a hint comes first, the
-     * answer starts no calm.
+     * Starts a question; pass the quiet period that its answer allows to the returned function. If a hint comes first,
+     * the answer starts no quiet period.
      */
     ask: (nowMillis: number) => {
-      const asked = calm
+      const asked = quiet
       return (millis: number | undefined): void => {
         asked.untilMillis = millis === undefined ? -Infinity : nowMillis + millis
       }
@@ -208,14 +208,14 @@ const makeWarnNoVoters = (self: NodeId, { voters }: FollowOptions) => {
 
 /** Asks voter after voter, beginning with `first`, and returns what could be read up to the first answer that is enough. */
 const makeAskVoters = ({ interval, voters }: FollowOptions, calls: PeerCalls["Service"]) => {
-  let turn = 0
+  let offset = 0
   return Effect.fnUntraced(function* <A>(
     { call }: PeerCall<void, A>,
     { first, isEnough }: { readonly first: NodeId | undefined; readonly isEnough: (answer: A) => boolean }
   ) {
-    turn = (turn + 1) % Math.max(1, voters.length)
-    const inTurn = [...voters.slice(turn), ...voters.slice(0, turn)]
-    const order = first === undefined ? inTurn : [first, ...inTurn.filter((id) => id !== first)]
+    offset = (offset + 1) % Math.max(1, voters.length)
+    const rotated = [...voters.slice(offset), ...voters.slice(0, offset)]
+    const order = first === undefined ? rotated : [first, ...rotated.filter((id) => id !== first)]
     const answers: Array<A> = []
     for (const voter of order) {
       const answer = yield* Effect.option(call(calls, voter, undefined, { timeout: interval }))

@@ -25,7 +25,7 @@ const decode = Schema.decodeUnknownSync(Schema.fromJsonString(Content))
 const fileMode = 0o666
 
 /** The election and the shards of one process change the same file. */
-const turns = new Map<string, Semaphore.Semaphore>()
+const mutexes = new Map<string, Semaphore.Semaphore>()
 
 const attempt = <A>(operation: "load" | "save", location: string, run: () => Promise<A>) =>
   Effect.tryPromise({ try: run, catch: (cause) => new PromiseStoreFailed({ operation, location, cause }) })
@@ -50,8 +50,8 @@ export const changeStateFile = (
   change: (saved: Content) => Partial<Content>
 ): Effect.Effect<void, PromiseStoreFailed> => {
   const path = resolve(given)
-  const turn = turns.get(path) ?? Semaphore.makeUnsafe(1)
-  turns.set(path, turn)
+  const mutex = mutexes.get(path) ?? Semaphore.makeUnsafe(1)
+  mutexes.set(path, mutex)
   return readStateFile(path).pipe(
     Effect.flatMap((saved) => {
       const text = JSON.stringify({ ...saved, ...change(saved) })
@@ -59,7 +59,7 @@ export const changeStateFile = (
         ? Effect.void
         : attempt("save", path, () => replaceFile(path, `${text}\n`, fileMode))
     }),
-    turn.withPermits(1),
+    mutex.withPermits(1),
     // Half a replacement is none; leaving in the middle would only leak the open file.
     Effect.uninterruptible
   )

@@ -8,7 +8,7 @@ import type { PromiseStore } from "./PromiseStore.ts"
 /** The election must save through the returned store, so that its later votes keep the record. */
 export const withStopRecord = Effect.fnUntraced(function* (store: PromiseStore["Service"]) {
   const { loadVoted = Effect.undefined } = store
-  const inTurn = (yield* Semaphore.make(1)).withPermits(1)
+  const withMutex = (yield* Semaphore.make(1)).withPermits(1)
   let stoppedRuns = (yield* loadVoted)?.stoppedRuns
 
   const save = (promised: number, voted?: VotedUnder) =>
@@ -17,14 +17,14 @@ export const withStopRecord = Effect.fnUntraced(function* (store: PromiseStore["
     stoppedRuns = runs
     const voted = yield* loadVoted
     if (voted !== undefined) yield* save(yield* store.load, voted)
-  }, inTurn)
+  }, withMutex)
 
   const stopRecord: StopRecord = {
     read: Effect.sync(() => stoppedRuns ?? []),
     write: (runs) => Effect.ignore(replace(runs))
   }
   return {
-    store: { ...store, save: (promised, voted) => inTurn(save(promised, voted)) } satisfies typeof store,
+    store: { ...store, save: (promised, voted) => withMutex(save(promised, voted)) } satisfies typeof store,
     stopRecord
   }
 })

@@ -329,7 +329,7 @@ describe("LeaseElection", () => {
     })
   )
 
-  it.effect("trouble with the store is explained, and logged when it begins and ends", () => {
+  it.effect("a problem with the store is explained, and logged when it begins and ends", () => {
     const logged: Array<string> = []
     const logger = Logger.make(({ logLevel, message }) => {
       logged.push(`${logLevel}: ${String(Array.isArray(message) ? message[0] : message)}`)
@@ -407,7 +407,7 @@ describe("LeaseElectionOptions", () => {
     assert.include(refusal({ poll: Duration.millis(9) }), "poll must be")
   })
 
-  it("looks twenty times per time to live, and once a second at the least", () => {
+  it("polls twenty times per time to live, and once a second at the least", () => {
     assert.strictEqual(pollOf("500 millis"), 25)
     assert.strictEqual(pollOf("10 seconds"), 500)
     assert.strictEqual(pollOf("1 day"), 1000)
@@ -424,7 +424,7 @@ const refusal = (options: Partial<Parameters<typeof LeaseElection.layer>[0]>) =>
   return Exit.isFailure(decoded) ? String(decoded.cause) : ""
 }
 
-/** How often a node looks with this time to live, in ms. */
+/** How often a node polls with this time to live, in ms. */
 const pollOf = (ttl: Duration.Input, options: { readonly poll?: Duration.Duration } = {}) =>
   timingOf(LeaseElectionOptions.make({ self: "a", ttl: Duration.fromInputUnsafe(ttl), ...options })).pollMillis
 

@@ -165,8 +165,8 @@ export const addressOf = (peer: Peer): string | undefined =>
   peer.useLearned ? peer.learnedAddress : (peer.configuredAddress ?? peer.learnedAddress)
 
 /**
- * Time during which this process stood still is nobody's silence: every `lastSeen` moves forward by it, before any
- * verdict (the stall rule of the membership specification, 4.6 and 4.8).
+ * A stall of this process counts against no peer: every `lastSeen` moves forward by it, before any verdict (the stall
+ * rule of the membership specification, 4.6 and 4.8).
  */
 const absorbStall = (state: HeartbeatState, nowMillis: number): Step => {
   const lateMillis = nowMillis - state.dueMillis
@@ -207,15 +207,15 @@ const ringOf = ({ peers, self, voters }: HeartbeatSettings): Pick<HeartbeatState
 }
 
 const tick = (state: HeartbeatState, nowMillis: number): Step => {
-  const silenceOf = (id: string) =>
+  const overdueShare = (id: string) =>
     (nowMillis - (state.peers.get(id)?.lastSeenMillis ?? nowMillis)) / state.settings.deadAfterMillis
-  const begun = withRing(state, (ring) => beginRound(ring, silenceOf))
+  const begun = withRing(state, (ring) => beginRound(ring, overdueShare))
   const [judged, deaths] = judge(startWatching(state, begun, nowMillis), nowMillis)
   const next = judged.ring === undefined ? withEachPeer(judged, { hasBeaten: false }) : judged
   return [{ ...next, dueMillis: nowMillis + state.settings.intervalMillis }, [...deaths, ...sends(judged, nowMillis)]]
 }
 
-/** The silence of a peer counts only while we watch it: from the round before, if others watched it then. */
+/** A peer's timeout runs only while we watch the peer. If others watched it in the round before, it starts there. */
 const startWatching = (before: HeartbeatState, state: HeartbeatState, nowMillis: number): HeartbeatState => {
   const lastSeenMillis = nowMillis - state.settings.intervalMillis
   let next = state
@@ -247,11 +247,12 @@ const bury = (peer: Peer, nowMillis: number): Changed => ({
   previous: peer.state,
   reason:
     peer.instance === undefined
-      ? `never heard in ${silence(peer, nowMillis)}`
-      : `no heartbeat for ${silence(peer, nowMillis)}`
+      ? `never heard in ${timeSinceSeen(peer, nowMillis)}`
+      : `no heartbeat for ${timeSinceSeen(peer, nowMillis)}`
 })
 
-const silence = (peer: Peer, nowMillis: number): string => `${((nowMillis - peer.lastSeenMillis) / 1000).toFixed(1)} s`
+const timeSinceSeen = (peer: Peer, nowMillis: number): string =>
+  `${((nowMillis - peer.lastSeenMillis) / 1000).toFixed(1)} s`
 
 const sends = (state: HeartbeatState, nowMillis: number): ReadonlyArray<HeartbeatEffect> =>
   [...state.peers.values()]

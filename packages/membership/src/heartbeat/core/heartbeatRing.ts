@@ -106,18 +106,18 @@ export const startRing = (
 }
 
 /**
- * Begins a round: decides whom to report, and whom to leave to others. `silenceOf` is a peer's silence as a share of
- * `deadAfter`.
+ * Begins a round: decides whom to report, and whom to leave to others. `overdueShare` is the time since a peer was
+ * heard, as a share of `deadAfter`.
  */
-export const beginRound = (ring: Ring, silenceOf: (peer: string) => number): Ring => {
-  const silent = silentPeers(ring, silenceOf)
+export const beginRound = (ring: Ring, overdueShare: (peer: string) => number): Ring => {
+  const silent = overduePeers(ring, overdueShare)
   const beatsAll =
     ring.round < ring.newsUntilRound ||
     isUnreached(ring) ||
     [...silent].some((peer) => !ring.silent.has(peer) && !ring.announced.has(peer))
   const unwatched = beatsAll ? none : leftToOthers(ring)
   const awaited = new Set(ring.peers.filter((peer) => !unwatched.has(peer)))
-  const spared = new Set([...silent].filter((peer) => silenceOf(peer) > 1 && !isRetried(ring, peer)))
+  const spared = new Set([...silent].filter((peer) => overdueShare(peer) > 1 && !isRetried(ring, peer)))
   return { ...ring, silent, unwatched, awaited, spared, doubted: none, beatenBy: none, round: ring.round + 1 }
 }
 
@@ -171,11 +171,11 @@ const isUnreached = ({ beatenInRound, fellowVoters, round }: Ring): boolean =>
  * Awaited peers that directly follow this node have no other watcher, so they are reported early. Any other is reported
  * when it is dead.
  */
-const silentPeers = ({ awaited, peers }: Ring, silenceOf: (peer: string) => number): ReadonlySet<string> => {
+const overduePeers = ({ awaited, peers }: Ring, overdueShare: (peer: string) => number): ReadonlySet<string> => {
   if (awaited.size === 0) return none
   const firstHeard = peers.findIndex((peer) => !awaited.has(peer))
   const shareAt = (place: number) => (firstHeard === -1 || place < firstHeard ? earlyShare : 1)
-  return new Set(peers.filter((peer, place) => awaited.has(peer) && silenceOf(peer) > shareAt(place)))
+  return new Set(peers.filter((peer, place) => awaited.has(peer) && overdueShare(peer) > shareAt(place)))
 }
 
 const leftToOthers = (ring: Ring): ReadonlySet<string> => {

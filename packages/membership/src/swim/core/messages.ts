@@ -57,7 +57,7 @@ export interface Ack {
 export interface Nack {
   readonly _tag: "Nack"
   readonly seq: number
-  /** `no_answer`: silence until 0.8 of the budget; `rate_limited`: this source, or everybody, asks too often. */
+  /** `no_answer`: no response until 0.8 of the budget; `rate_limited`: this source, or everybody, asks too often. */
   readonly reason: "no_answer" | "rate_limited"
 }
 
@@ -90,7 +90,7 @@ export interface UserEvent {
   readonly payload: Uint8Array
 }
 
-/** What rides along in packets. */
+/** What is piggybacked on packets. */
 export type GossipItem = MemberFact | UserEvent
 
 /** All that the sender holds about one member, in a push/pull. */

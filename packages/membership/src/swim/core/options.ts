@@ -9,7 +9,7 @@ export interface SwimOptions {
   readonly probeIntervalMillis: number
   /** Wait for a direct answer before helpers are asked, scaled by local health. */
   readonly probeTimeoutMillis: number
-  /** Helpers that are asked to ping a silent member, 0 to 16. */
+  /** Helpers that are asked to ping a member that does not respond, 0 to 16. */
   readonly helpers: number
   /** A suspicion lasts at least `suspicionMult * max(1, log10 n) * probeIntervalMillis`. */
   readonly suspicionMult: number
@@ -162,7 +162,7 @@ const span: Range = { least: 1 }
 const count: Range = { least: 0, whole: true }
 const countFromOne: Range = { least: 1, whole: true }
 
-/** What each number may be; what rides in evidence is counted in a byte. */
+/** The range of each number. Counts that are sent as evidence must fit in a byte. */
 const ranges: Readonly<Record<NumberName, Range>> = {
   probeIntervalMillis: span,
   probeTimeoutMillis: span,

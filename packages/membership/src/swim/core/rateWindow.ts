@@ -26,7 +26,7 @@ export const makeRateWindow = (): RateWindow => ({
 
 /** Whether `key` may do it once more in its second; counts it when it may. */
 export const allowed = (window: RateWindow, key: string, perSecond: number, nowMillis: number): boolean => {
-  if (nowMillis - window.turnedAtMillis >= 1000) turn(window, nowMillis)
+  if (nowMillis - window.turnedAtMillis >= 1000) step(window, nowMillis)
   const tally = window.since.get(key) ?? window.before.get(key)
   if (tally === undefined || nowMillis - tally.sinceMillis >= 1000) {
     if (perSecond < 1) return false
@@ -38,7 +38,7 @@ export const allowed = (window: RateWindow, key: string, perSecond: number, nowM
   return true
 }
 
-const turn = (window: RateWindow, nowMillis: number): void => {
+const step = (window: RateWindow, nowMillis: number): void => {
   window.before = window.since
   window.since = new Map()
   window.turnedAtMillis = nowMillis

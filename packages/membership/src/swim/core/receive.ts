@@ -6,7 +6,7 @@ import { instanceHash, type Ack, type NotMe, type Ping } from "./messages.ts"
 import { isMe, onAnswer, onNack } from "./probing/probe.ts"
 import { onPingReq, onRelayAnswer } from "./probing/relay.ts"
 import { allowed } from "./rateWindow.ts"
-import type { Source, SwimEvent, SwimState, Turn } from "./swimState.ts"
+import type { Source, SwimEvent, SwimState, Step } from "./swimState.ts"
 import { viewHash } from "./sync/comparison.ts"
 import { compareProcesses } from "./table/memberKey.ts"
 import { slotOf } from "./table/memberTable.ts"
@@ -14,43 +14,43 @@ import { slotOf } from "./table/memberTable.ts"
 type Received = Extract<SwimEvent, { _tag: "Received" }>
 
 /** Takes a packet in. A node that is gone, or without a name, hears nothing. */
-export const onReceived = (turn: Turn, packet: Received): void => {
-  const { state } = turn
+export const onReceived = (step: Step, packet: Received): void => {
+  const { state } = step
   if (state.phase === "left" || state.phase === "superseded") {
     state.counters.inboundIgnored += 1
     return
   }
   const source: Source = { via: "packet", from: packet.from, address: packet.address, ageMillis: 0 }
   for (const item of packet.gossip) {
-    if (item.kind === "user") onUserEvent(turn, item)
-    else merge(turn, item, source)
+    if (item.kind === "user") onUserEvent(step, item)
+    else merge(step, item, source)
   }
   const { message } = packet
   switch (message._tag) {
     case "Ping":
-      return onPing(turn, message, packet)
+      return onPing(step, message, packet)
     case "PingReq":
-      return onPingReq(turn, message, packet)
+      return onPingReq(step, message, packet)
     case "Ack":
-      if (message.wantsRecord) introduce(turn, packet)
-      return answered(turn, message, packet)
+      if (message.wantsRecord) introduce(step, packet)
+      return answered(step, message, packet)
     case "NotMe":
-      return answered(turn, message, packet)
+      return answered(step, message, packet)
     case "Nack":
-      return onNack(turn, message, packet.from)
+      return onNack(step, message, packet.from)
     case "Gossip":
       return
   }
 }
 
-const onPing = (turn: Turn, { sender, seq, target }: Ping, { address, from }: Received): void => {
-  const { state } = turn
+const onPing = (step: Step, { sender, seq, target }: Ping, { address, from }: Received): void => {
+  const { state } = step
   const to = { id: from, address }
   if (!isMe(state, target)) {
     const { generation, id } = state.self
-    return send(turn, to, { _tag: "NotMe", seq, id, generation }, state.self)
+    return send(step, to, { _tag: "NotMe", seq, id, generation }, state.self)
   }
-  send(turn, to, {
+  send(step, to, {
     _tag: "Ack",
     seq,
     target,
@@ -71,13 +71,13 @@ const isKnown = ({ table }: SwimState, id: string, sender: Ping["sender"]): bool
 }
 
 /** Sends this node's record to a member that does not know it, once a second. */
-const introduce = (turn: Turn, { address, from }: Received): void => {
-  const { state } = turn
-  if (state.phase === "member" && allowed(state.dissemination.introductionWindow, from, 1, turn.nowMillis)) {
-    send(turn, { id: from, address }, gossip, state.self)
+const introduce = (step: Step, { address, from }: Received): void => {
+  const { state } = step
+  if (state.phase === "member" && allowed(state.dissemination.introductionWindow, from, 1, step.nowMillis)) {
+    send(step, { id: from, address }, gossip, state.self)
   }
 }
 
-const answered = (turn: Turn, message: Ack | NotMe, packet: Received): void => {
-  if (!onAnswer(turn, message, packet) && !onRelayAnswer(turn, message, packet)) turn.state.counters.strayAnswers += 1
+const answered = (step: Step, message: Ack | NotMe, packet: Received): void => {
+  if (!onAnswer(step, message, packet) && !onRelayAnswer(step, message, packet)) step.state.counters.strayAnswers += 1
 }

@@ -1,8 +1,8 @@
 /** When a node's loops start, and how often it checks for records to forget. */
 import type { SwimOptions } from "./options.ts"
-import type { Due, Turn } from "./swimState.ts"
+import type { Due, Step } from "./swimState.ts"
 
-/** Longest time between two looks for what is to be forgotten, in ms. */
+/** Longest time between two sweeps for expired entries, in ms. */
 const sweepMillisMax = 60_000
 
 /** Beginnings are spread over their periods, so that nodes started together do not act together. */
@@ -40,7 +40,7 @@ export const onBeat = ({ probeIntervalMillis }: SwimOptions, millis: number): nu
 const soonMillisMin = 1000
 
 /** Brings the next push/pulls forward: this node, or the side that it found again, has much to hear and to tell. */
-export const syncSoon = ({ nowMillis, random, state }: Turn): void => {
+export const syncSoon = ({ nowMillis, random, state }: Step): void => {
   state.sync.earlyIntervalMillis = 2 * soonMillisMin
   state.due.sync = nowMillis + jittered(soonMillisMin, random)
 }
@@ -51,6 +51,6 @@ const jitter = 0.1
 /** A period of push/pulls, a little shorter or longer. */
 export const jittered = (millis: number, random: () => number): number => millis * (1 - jitter + 2 * jitter * random())
 
-/** Time between two looks for what is to be forgotten, in ms. */
+/** Time between two sweeps for expired entries, in ms. */
 export const sweepPeriodMillis = ({ tombstoneTtlMillis }: SwimOptions): number =>
   Math.max(1000, Math.min(sweepMillisMax, tombstoneTtlMillis / 10))

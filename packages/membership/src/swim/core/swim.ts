@@ -30,7 +30,7 @@ import { onProbeDue, onSendFailed, onStreamAnswer } from "./probing/probe.ts"
 import { onRelaysDue } from "./probing/relay.ts"
 import { onReceived } from "./receive.ts"
 import { onVerdictsDue } from "./suspicion/verdicts.ts"
-import type { Due, SwimEffect, SwimEvent, SwimState, Turn } from "./swimState.ts"
+import type { Due, SwimEffect, SwimEvent, SwimState, Step } from "./swimState.ts"
 import { onExchangesDue, onSyncDue, onSyncEntries, onSyncFailed, onSyncRequested } from "./sync/antiEntropy.ts"
 import { onHealDue, onSeedsDue } from "./sync/partitionHeal.ts"
 import { sweep } from "./table/tombstones.ts"
@@ -42,10 +42,10 @@ export const step = (
   nowMillis: number,
   random: () => number
 ): ReadonlyArray<SwimEffect> => {
-  const turn: Turn = { state, nowMillis, random, effects: [] }
-  noteLateness(turn)
-  react(turn, event)
-  return turn.effects
+  const current: Step = { state, nowMillis, random, effects: [] }
+  noteLateness(current)
+  react(current, event)
+  return current.effects
 }
 
 /** When the node next wants a `Tick`, in monotonic ms; at once while it waits for the packets of a `DrainInbox`. */
@@ -67,57 +67,59 @@ export const nextDeadlineMillis = ({ due, health: { stall } }: SwimState): numbe
       )
     : stall.noticedAtMillis
 
-const react = (turn: Turn, event: SwimEvent): void => {
+const react = (current: Step, event: SwimEvent): void => {
   switch (event._tag) {
     case "Tick":
-      return tick(turn)
+      return tick(current)
     case "Received":
-      return onReceived(turn, event)
+      return onReceived(current, event)
     case "SendFailed":
-      return onSendFailed(turn, event.address)
+      return onSendFailed(current, event.address)
     case "StreamPinged":
-      return onStreamPinged(turn, event)
+      return onStreamPinged(current, event)
     case "SyncRequested":
-      return onSyncRequested(turn, event.exchange, event.request)
+      return onSyncRequested(current, event.exchange, event.request)
     case "SyncEntries":
-      return onSyncEntries(turn, event)
+      return onSyncEntries(current, event)
     case "SyncFailed":
-      return onSyncFailed(turn, event.exchange, failureOf(event))
+      return onSyncFailed(current, event.exchange, failureOf(event))
     case "Stalled":
-      return onStall(turn, event.millis)
+      return onStall(current, event.millis)
     case "Join":
     case "Leave":
     case "UpdateSelf":
     case "ForceLeave":
     case "Broadcast":
-      return command(turn, event)
+      return command(current, event)
   }
 }
 
-const onStreamPinged = (turn: Turn, { answer, seq }: Extract<SwimEvent, { _tag: "StreamPinged" }>): void =>
-  seq === turn.state.identity.check?.seq ? onChecked(turn, answer === "ack") : onStreamAnswer(turn, seq, answer)
+const onStreamPinged = (current: Step, { answer, seq }: Extract<SwimEvent, { _tag: "StreamPinged" }>): void =>
+  seq === current.state.identity.check?.seq
+    ? onChecked(current, answer === "ack")
+    : onStreamAnswer(current, seq, answer)
 
 type Command = Extract<SwimEvent, { _tag: "Join" | "Leave" | "UpdateSelf" | "ForceLeave" | "Broadcast" }>
 
-const command = (turn: Turn, event: Command): void => {
+const command = (current: Step, event: Command): void => {
   switch (event._tag) {
     case "Join":
-      return join(turn, event.seeds)
+      return join(current, event.seeds)
     case "Leave":
-      return leave(turn)
+      return leave(current)
     case "UpdateSelf":
-      return update(turn, event.change)
+      return update(current, event.change)
     case "ForceLeave":
-      return forceLeave(turn, event.id)
+      return forceLeave(current, event.id)
     case "Broadcast":
-      return broadcast(turn, event.name, event.payload)
+      return broadcast(current, event.name, event.payload)
   }
 }
 
 /** What each loop does when it is due; each sets its own next time from now, so nothing missed is made up for. */
-const loops: ReadonlyArray<readonly [keyof Due, (turn: Turn) => void]> = [
+const loops: ReadonlyArray<readonly [keyof Due, (current: Step) => void]> = [
   ["relays", onRelaysDue],
-  ["check", (turn) => onChecked(turn, false)],
+  ["check", (current) => onChecked(current, false)],
   ["exchanges", onExchangesDue],
   ["probe", onProbeDue],
   ["verdicts", onVerdictsDue],
@@ -134,19 +136,19 @@ const loops: ReadonlyArray<readonly [keyof Due, (turn: Turn) => void]> = [
  * A deadline that is long past, whoever notices, means that this process stood still; so does a packet that comes
  * before the timer.
  */
-const noteLateness = (turn: Turn): void => {
-  if (turn.state.health.stall === undefined) onStall(turn, turn.nowMillis - nextDeadlineMillis(turn.state))
+const noteLateness = (current: Step): void => {
+  if (current.state.health.stall === undefined) onStall(current, current.nowMillis - nextDeadlineMillis(current.state))
 }
 
 /** The tick that notices a stall judges nothing; the one after the waiting packets extends the deadlines. */
-const tick = (turn: Turn): void => {
-  const { effects, nowMillis, state } = turn
+const tick = (current: Step): void => {
+  const { effects, nowMillis, state } = current
   if (effects.length > 0) return
-  compensateStall(turn)
+  compensateStall(current)
   if (state.phase === "left" || state.phase === "superseded") {
     for (const [name] of loops) state.due[name] = Infinity
   }
   for (const [name, run] of loops) {
-    if (state.due[name] <= nowMillis) run(turn)
+    if (state.due[name] <= nowMillis) run(current)
   }
 }

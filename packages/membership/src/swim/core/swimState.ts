@@ -189,7 +189,7 @@ export type SwimEffect =
   | { readonly _tag: "Emit"; readonly news: SwimNews }
 
 /** One step in progress: the state, the moment, and the effects so far. */
-export interface Turn {
+export interface Step {
   readonly state: SwimState
   readonly nowMillis: number
   /** Uniform in [0, 1). */
@@ -211,8 +211,8 @@ export interface Source {
 }
 
 /** Tells the application. */
-export const emit = (turn: Turn, news: SwimNews): void => {
-  turn.effects.push({ _tag: "Emit", news })
+export const emit = (step: Step, news: SwimNews): void => {
+  step.effects.push({ _tag: "Emit", news })
 }
 
 /** A sequence number that was not used lately. */

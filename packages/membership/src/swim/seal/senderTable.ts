@@ -6,7 +6,7 @@
  */
 import type { KeyObject } from "node:crypto"
 
-import { lookAt, makeReplayWindow, markSeen, type ReplayWindow } from "../core/wire/replayWindow.ts"
+import { classifySeq, makeReplayWindow, markSeen, type ReplayWindow } from "../core/wire/replayWindow.ts"
 
 /** A process by one key. */
 export interface KnownSender {
@@ -60,7 +60,7 @@ export const makeSenderTable = ({ retiredMax, sendersMax }: SenderLimits): Sende
     find: (name) => senders.get(name),
     checkReplay: (name, seq) => {
       const known = senders.get(name)
-      if (known !== undefined) return lookAt(known.window, seq)
+      if (known !== undefined) return classifySeq(known.window, seq)
       return seq > (retired.get(name) ?? 0) ? "new" : "stale"
     },
     note: (name, subkey, seq) => {

@@ -16,8 +16,8 @@ type Members = ReadonlyArray<{ readonly id: string; readonly state: string }>
 const questionsPerSecond = 100
 
 /** While nothing changes, each follower waits this long per member between two questions. */
-const calmMillisPerMember = 1000
-const calmMillisMax = 60_000
+const quietMillisPerMember = 1000
+const quietMillisMax = 60_000
 
 /** Whether the voter names a leader and sees a majority. */
 export const isSure = ({ leader, quorum }: VoterAnswer): boolean => leader !== null && quorum.present
@@ -55,7 +55,7 @@ export const restMillis = (intervalMillis: number, members: Members): number => 
  * How long a follower may skip its questions after this answer, relying on a hint instead. Undefined unless a hint was
  * promised and every voter is alive, in the voter's view and in ours.
  */
-export const calmMillis = (
+export const quietMillis = (
   answer: VoterAnswer,
   voters: ReadonlyArray<string>,
   members: Members
@@ -63,6 +63,6 @@ export const calmMillis = (
   const alive = new Set(members.filter(({ state }) => state === "alive").map(({ id }) => id))
   const areAllAlive = answer.quorum.alive >= voters.length && voters.every((id) => alive.has(id))
   return answer.hints === true && isSure(answer) && areAllAlive
-    ? Math.min(calmMillisMax, alive.size * calmMillisPerMember)
+    ? Math.min(quietMillisMax, alive.size * quietMillisPerMember)
     : undefined
 }

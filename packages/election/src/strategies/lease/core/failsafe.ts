@@ -79,7 +79,7 @@ export const listFollower = (followers: Followers, request: FollowRequest, nowMi
 }
 
 /** The list after the store has confirmed a renewal that was sent at this moment. */
-export const dropSilent = (followers: Followers, sentAtMillis: number, { ttlMillis }: Timing): Followers =>
+export const dropUnreachable = (followers: Followers, sentAtMillis: number, { ttlMillis }: Timing): Followers =>
   new Map([...followers].filter(([, { repliedAtMillis }]) => sentAtMillis < repliedAtMillis + ttlMillis))
 
 /**

@@ -46,10 +46,10 @@ export const startContender = (options: {
   mustRead: false,
   pending: undefined,
   nextCallId: 0,
-  lookAtMillis: options.nowMillis,
+  pollAtMillis: options.nowMillis,
   standBackUntilMillis: options.nowMillis,
   reachable: false,
-  trouble: undefined
+  lastError: undefined
 })
 
 /** Applies one event. Returns the next state, and what the shell must do. */
@@ -104,7 +104,7 @@ const tick = (state: ContenderState, { nowMillis }: Moment): Step => {
   }
   const claim = state.mustRead ? undefined : claimOn(state, nowMillis)
   if (claim !== undefined) return ask({ ...state, vacantSinceMillis: vacantSince(state, nowMillis) }, claim, nowMillis)
-  return nowMillis >= state.lookAtMillis ? ask(state, { _tag: "Read" }, nowMillis) : [state, nothing]
+  return nowMillis >= state.pollAtMillis ? ask(state, { _tag: "Read" }, nowMillis) : [state, nothing]
 }
 
 const answered = (state: ContenderState, event: Moment & { readonly answer: LeaseAnswer }): Step => {
@@ -115,7 +115,7 @@ const answered = (state: ContenderState, event: Moment & { readonly answer: Leas
     ...state,
     pending: undefined,
     reachable: answer._tag !== "Unknown",
-    trouble: answer._tag === "Unknown" ? answer.detail : undefined
+    lastError: answer._tag === "Unknown" ? answer.detail : undefined
   }
   // After one try, a dead holder's lease is either free or left to expire.
   if (pending.call._tag === "Release" && pending.call.of !== undefined && answer._tag !== "Unknown")
@@ -124,8 +124,8 @@ const answered = (state: ContenderState, event: Moment & { readonly answer: Leas
     case "Found": {
       const [next, effects] = tick(scheduleRead(seen(idle, answer.lease, nowMillis), event, timing.pollMillis), event)
       // A store that refuses writes still answers reads. Only the takeover shows whether it has recovered.
-      const isInDoubt = state.trouble !== undefined && next.pending?.call._tag === "TakeOver"
-      return [isInDoubt ? { ...next, reachable: false, trouble: state.trouble } : next, effects]
+      const isInDoubt = state.lastError !== undefined && next.pending?.call._tag === "TakeOver"
+      return [isInDoubt ? { ...next, reachable: false, lastError: state.lastError } : next, effects]
     }
     case "Taken":
       return taken(idle, answer.epoch, pending, event)

@@ -51,7 +51,7 @@ const standing = (state: ContenderState, id: string, leader: string | undefined,
     return until === undefined ? because("leads", "holds the lease") : handsOver(until - nowMillis)
   }
   if (!state.reachable) {
-    const detail = state.trouble === undefined ? "" : `: ${state.trouble}`
+    const detail = state.lastError === undefined ? "" : `: ${state.lastError}`
     return because("storeUnreachable", `has no answer from the store to its last call${detail}`)
   }
   const leftMillis = state.standBackUntilMillis - nowMillis

@@ -15,7 +15,7 @@ export interface ContenderTiming {
    * contender waits.
    */
   readonly drift: number
-  /** Longest pause between two looks at a lease that another holds. */
+  /** Longest pause between two polls of a lease that another holds. */
   readonly pollMillis: number
   /** How long a node that resigned stands back, unless another has led since. */
   readonly cooldownMillis: number
@@ -26,7 +26,7 @@ export interface ContenderTiming {
 }
 
 /** The lease as last read; undefined in a store that has none. */
-export interface Sighting {
+export interface Observation {
   readonly lease: Lease | undefined
   /** Since when the same (epoch, seq) has been read, on this node's clock. */
   readonly sinceMillis: number
@@ -102,7 +102,7 @@ export interface ContenderState {
   readonly holder: string
   readonly timing: ContenderTiming
   readonly role: ContenderRole
-  readonly sighting: Sighting | undefined
+  readonly sighting: Observation | undefined
   readonly death?: ProvenDeath | undefined
   /** Highest epoch seen; the next one taken lies above it, whatever became of the store. */
   readonly highestEpoch: number
@@ -128,14 +128,14 @@ export interface ContenderState {
   readonly mustRead: boolean
   readonly pending: PendingCall | undefined
   readonly nextCallId: number
-  /** When to look at the lease next. */
-  readonly lookAtMillis: number
+  /** When to poll the lease next. */
+  readonly pollAtMillis: number
   /** Before this moment the lease is not taken. */
   readonly standBackUntilMillis: number
   /** The last call was answered. */
   readonly reachable: boolean
   /** What was wrong with the last call, if it was not answered and that is known. */
-  readonly trouble: string | undefined
+  readonly lastError: string | undefined
 }
 
 /** What happens to a contender; `nowMillis` is its own monotonic clock, `random` is uniform in [0, 1). */
@@ -275,7 +275,7 @@ export const dueAtMillis = (state: ContenderState, nowMillis: number): number | 
     role._tag === "Holding"
       ? [role.validUntilMillis, ...(pending === undefined && renews(role, nowMillis) ? [role.renewAtMillis] : [])]
       : [
-          ...(pending === undefined ? [state.lookAtMillis] : []),
+          ...(pending === undefined ? [state.pollAtMillis] : []),
           ...[expiresAtMillis(state), state.asked?.againAtMillis ?? -Infinity].filter((moment) => moment > nowMillis)
         ]
   return moments.length === 0 ? undefined : Math.min(...moments)

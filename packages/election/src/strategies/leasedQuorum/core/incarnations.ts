@@ -31,8 +31,8 @@ interface Rival extends Heard {
 /** How long things take. */
 export interface RunTiming {
   /**
-   * Silence after which a process is over, and no vote of its can be relied upon: longer than a lease, its guard and a
-   * heartbeat.
+   * Time without a message after which a process is over, and no vote of its can be relied upon: longer than a lease,
+   * its guard and a heartbeat.
    */
   readonly overMillis: number
   /** How long two must be heard side by side to be two processes, not a restart. */
@@ -114,7 +114,7 @@ export const rivalOf = (known: MemberRun | undefined, run: string, timing: RunTi
   known === undefined || known.run === run ? twoRuns(known, timing)?.[1] : known.run
 
 /**
- * In how many ms the process that speaks for the member is over, if it has been silent since `run` appeared. Undefined
+ * In how many ms the process that speaks for the member is over, if it has sent nothing since `run` appeared. Undefined
  * if the two were heard side by side, or if there is a third.
  */
 export const predecessorLeftMillis = (

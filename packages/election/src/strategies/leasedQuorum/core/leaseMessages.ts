@@ -97,7 +97,10 @@ export type LeaseAnswer = Claiming & {
   readonly asker: string
   /** Another process with the asker's id, which counts here instead, or runs beside it. */
   readonly rival?: string
-  /** In how many ms the acceptor forgets `rival`, if that has been silent since the asker appeared, as after a restart. */
+  /**
+   * In how many ms the acceptor forgets `rival`, if the rival has sent nothing since the asker appeared, as after a
+   * restart.
+   */
   readonly rivalMillis?: number
   /** A node that may lead with other settings. The acceptor refuses bids meanwhile, as `booting`. */
   readonly waitsFor?: string

@@ -20,7 +20,7 @@ import { epochIn, type LeaseAnswer, type LeaseMessage } from "./leaseMessages.ts
 
 /**
  * What a peer said of another process with this node's id; it holds until the process that said so answers again, or is
- * silent for long.
+ * unreachable for long.
  *
  * A report of this process's predecessor ends when the peer forgets the predecessor. In a rolling restart that peer
  * stops next, and never takes its report back.
@@ -109,10 +109,10 @@ const spendEpochs = (state: LeasedQuorumState, epoch: number): LeasedQuorumState
 
 /**
  * A peer knows another process with this node's id: says so once, and stops leading as the younger. A rival that
- * `isSilent` since this process appeared is not reported: a peer with a longer lease remembers this node's predecessor
+ * `isUnheard` since this process appeared is not reported: a peer with a longer lease remembers this node's predecessor
  * for longer than this node expects.
  */
-export const meetRival = (state: LeasedQuorumState, rival: string, nowMillis: number, isSilent: boolean): Step => {
+export const meetRival = (state: LeasedQuorumState, rival: string, nowMillis: number, isUnheard: boolean): Step => {
   const { role, run, startedMillis, timing } = state
   const { besideMillis, overMillis } = runTimingOf(timing)
   const isPast = rival < run && nowMillis - startedMillis < overMillis + besideMillis
@@ -121,7 +121,7 @@ export const meetRival = (state: LeasedQuorumState, rival: string, nowMillis: nu
     role._tag === "Holder" && isYounger(state, nowMillis)
       ? stopLeading(state, role, { nowMillis, reason: "doubled", to: undefined })
       : [state, nothing]
-  if (isSilent || state.namedRival === rival) return [next, stop]
+  if (isUnheard || state.namedRival === rival) return [next, stop]
   const [elder, younger] = rival < run ? [rival, run] : [run, rival]
   return [{ ...next, namedRival: rival }, [...stop, { _tag: "Doubled", id: state.self, elder, younger }]]
 }

@@ -1,7 +1,13 @@
 /** What keeps a member of a leased quorum from taking leadership, whatever the order of preference. */
 import { quorumSize } from "../../../core/quorumSize.ts"
 import type { TransferRefused } from "../../../Election.ts"
-import { because, inSeconds, type Reason, silence, standsBack } from "../../../leadership/core/leadershipReason.ts"
+import {
+  because,
+  inSeconds,
+  type Reason,
+  describeLastContact,
+  standsBack
+} from "../../../leadership/core/leadershipReason.ts"
 import { isLive } from "../../../leadership/core/liveness.ts"
 import { type Difference, disagrees } from "../../../leadership/core/otherConfigs.ts"
 import { isUnlisted, type LeasedQuorumState, liveMembers, seesQuorum } from "./leasedQuorumState.ts"
@@ -17,7 +23,7 @@ export const hindranceOf = (
   const { deadAfterMillis } = state.timing
   const contact = state.contacts.get(id)
   if (!isLive(contact, nowMillis, deadAfterMillis)) {
-    return because("dead", silence(contact, nowMillis, deadAfterMillis))
+    return because("dead", describeLastContact(contact, nowMillis, deadAfterMillis))
   }
   const other = state.others.get(id)
   if (other !== undefined) return disagrees(other, state.config, nowMillis)

@@ -71,8 +71,8 @@ const lends = (state: LeasedQuorumState, id: string, leader: string, nowMillis: 
 
 const whyLeader = (state: LeasedQuorumState, leader: string, nowMillis: number): LeadershipRule => {
   if (stoppingOf(state) !== undefined) return "handingOver"
-  const isSilent = !liveMembers(state, nowMillis).includes(leader)
-  if (isSilent || (leader === state.self && !seesQuorum(state, nowMillis))) return "waitingForExpiry"
+  const isUnreachable = !liveMembers(state, nowMillis).includes(leader)
+  if (isUnreachable || (leader === state.self && !seesQuorum(state, nowMillis))) return "waitingForExpiry"
   const able = state.members.filter((id) => id !== leader && hindranceOf(state, id, nowMillis) === undefined)
   if (able.length === 0) return "onlyCandidate"
   return able.some((id) => comesBefore(state, id, leader, nowMillis)) ? "incumbentKept" : "mostPreferred"

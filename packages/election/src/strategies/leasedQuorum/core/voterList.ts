@@ -23,8 +23,8 @@ import { quorumSize } from "../../../core/quorumSize.ts"
 export interface Voter {
   readonly id: string
   /**
-   * The name of the state directory that holds its promises. A voter that was silent when the first list was stored has
-   * none; see rule 6.
+   * The name of the state directory that holds its promises. A voter that was unreachable when the first list was
+   * stored has none; see rule 6.
    */
   readonly folder?: string | undefined
 }

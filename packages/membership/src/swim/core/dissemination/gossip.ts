@@ -1,11 +1,11 @@
 /** The gossip tick. Queued items go to a few random members, including recently dead ones so that they can refute. */
-import type { SwimState, Turn } from "../swimState.ts"
+import type { SwimState, Step } from "../swimState.ts"
 import { pickSlots, recordAt } from "../table/memberTable.ts"
 import { gossip, scheduleGossip, send } from "./outbox.ts"
 
 /** Sends queued items to a few members. */
-export const onGossipDue = (turn: Turn): void => {
-  const { nowMillis, random, state } = turn
+export const onGossipDue = (step: Step): void => {
+  const { nowMillis, random, state } = step
   state.due.gossip = Infinity
   const { options, table } = state
   const { queue } = state.dissemination
@@ -15,9 +15,9 @@ export const onGossipDue = (turn: Turn): void => {
   if (slots.length === 0) return
   for (const slot of slots) {
     const to = recordAt(table, slot)
-    if (to !== undefined && queue.entries.size > 0) send(turn, to, gossip)
+    if (to !== undefined && queue.entries.size > 0) send(step, to, gossip)
   }
-  scheduleGossip(turn)
+  scheduleGossip(step)
 }
 
 const isGossipTarget = ({ options, selfSlot, table }: SwimState, slot: number, nowMillis: number): boolean => {

@@ -1,6 +1,6 @@
 /** Assembles packets: the message, the fact that its receiver needs most, and as much gossip as fits. */
 import type { Gossip, GossipItem, PacketMessage } from "../messages.ts"
-import type { SwimState, Turn } from "../swimState.ts"
+import type { SwimState, Step } from "../swimState.ts"
 import type { MemberFact } from "../table/memberRecord.ts"
 import { slotOf } from "../table/memberTable.ts"
 import { enqueueFact, takeItems, transmitLimit } from "./gossipQueue.ts"
@@ -19,8 +19,8 @@ export const gossip: Gossip = { _tag: "Gossip" }
  * Sends a message with as much gossip as fits, starting with `lead`. Without `lead`, a suspect or dead receiver first
  * gets its own accusation, so that it can refute at once (Lifeguard's buddy system). Neither counts as a transmit.
  */
-export const send = (turn: Turn, to: Receiver, message: PacketMessage, lead?: MemberFact): void => {
-  const { state } = turn
+export const send = (step: Step, to: Receiver, message: PacketMessage, lead?: MemberFact): void => {
+  const { state } = step
   const items: Array<GossipItem> = []
   const ahead = lead ?? accusationOf(state, to.id)
   let budget = state.options.packetBytesMax - state.sizes.message(message)
@@ -35,26 +35,26 @@ export const send = (turn: Turn, to: Receiver, message: PacketMessage, lead?: Me
     const limit = transmitLimit(state.options.retransmitMult, state.table.present)
     items.push(...takeItems(state.dissemination.queue, budget, limit, ahead?.id))
   }
-  turn.effects.push({ _tag: "Send", address: to.address, to: to.id, message, gossip: items })
+  step.effects.push({ _tag: "Send", address: to.address, to: to.id, message, gossip: items })
 }
 
 /** Queues a fact for gossip. Departures and facts about this node have priority. */
-export const spread = (turn: Turn, fact: MemberFact): void => {
-  const { state } = turn
+export const spread = (step: Step, fact: MemberFact): void => {
+  const { state } = step
   const bytes = state.sizes.item(fact)
   if (bytes > itemBytesMax(state)) {
     state.counters.itemsTooLarge += 1
     return
   }
   enqueueFact(state.dissemination.queue, fact, bytes, fact.kind === "left" || fact.id === state.self.id)
-  scheduleGossip(turn)
+  scheduleGossip(step)
 }
 
 /** The largest item that a packet can carry, in bytes. */
 export const itemBytesMax = ({ options, sizes }: SwimState): number => options.packetBytesMax - sizes.message(gossip)
 
 /** Schedules the next gossip tick, unless one is scheduled or the queue is empty. */
-export const scheduleGossip = ({ nowMillis, state }: Turn): void => {
+export const scheduleGossip = ({ nowMillis, state }: Step): void => {
   const { due, options, phase } = state
   const { queue, tickOffsetMillis } = state.dissemination
   if (due.gossip !== Infinity || queue.entries.size === 0 || (phase !== "member" && phase !== "leaving")) return

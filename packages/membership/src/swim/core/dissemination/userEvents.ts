@@ -3,7 +3,7 @@
  * it remembers it.
  */
 import type { UserEvent } from "../messages.ts"
-import { emit, type SwimState, type Turn } from "../swimState.ts"
+import { emit, type SwimState, type Step } from "../swimState.ts"
 import { enqueueUser } from "./gossipQueue.ts"
 import { itemBytesMax, scheduleGossip } from "./outbox.ts"
 
@@ -11,8 +11,8 @@ import { itemBytesMax, scheduleGossip } from "./outbox.ts"
 const rememberedPerQueued = 8
 
 /** Queues an event for all members, or reports `BroadcastRefused`. */
-export const broadcast = (turn: Turn, name: string, payload: Uint8Array): void => {
-  const { state } = turn
+export const broadcast = (step: Step, name: string, payload: Uint8Array): void => {
+  const { state } = step
   const { generation, id } = state.self
   const event: UserEvent = {
     kind: "user",
@@ -22,15 +22,15 @@ export const broadcast = (turn: Turn, name: string, payload: Uint8Array): void =
     version: state.dissemination.userVersion + 1,
     payload
   }
-  const refused = enqueue(turn, event)
-  if (refused !== undefined) return emit(turn, { _tag: "BroadcastRefused", name, reason: refused })
+  const refused = enqueue(step, event)
+  if (refused !== undefined) return emit(step, { _tag: "BroadcastRefused", name, reason: refused })
   state.dissemination.userVersion += 1
   remember(state, event)
 }
 
 /** Delivers and gossips an event, unless this node has seen it before. */
-export const onUserEvent = (turn: Turn, event: UserEvent): void => {
-  const { state } = turn
+export const onUserEvent = (step: Step, event: UserEvent): void => {
+  const { state } = step
   const known = state.dissemination.userEvents.get(nameOf(event))
   if (
     event.origin === state.self.id ||
@@ -42,16 +42,16 @@ export const onUserEvent = (turn: Turn, event: UserEvent): void => {
     return
   }
   remember(state, event)
-  if (enqueue(turn, event) !== undefined) state.counters.userEventsRefused += 1
-  emit(turn, { _tag: "UserEventReceived", event })
+  if (enqueue(step, event) !== undefined) state.counters.userEventsRefused += 1
+  emit(step, { _tag: "UserEventReceived", event })
 }
 
-const enqueue = (turn: Turn, event: UserEvent): "QueueFull" | "TooLarge" | undefined => {
-  const { state } = turn
+const enqueue = (step: Step, event: UserEvent): "QueueFull" | "TooLarge" | undefined => {
+  const { state } = step
   const bytes = state.sizes.item(event)
   if (bytes > itemBytesMax(state)) return "TooLarge"
   if (!enqueueUser(state.dissemination.queue, event, bytes, state.options)) return "QueueFull"
-  scheduleGossip(turn)
+  scheduleGossip(step)
   return undefined
 }
 

@@ -3,7 +3,7 @@
  * helpers did not respond either. It then waits one more minimum suspicion timeout before it declares members dead,
  * which avoids a burst of false failures when the network recovers.
  */
-import { emit, type SwimState, type Turn } from "../swimState.ts"
+import { emit, type SwimState, type Step } from "../swimState.ts"
 import { isPresent } from "../table/memberKey.ts"
 import { reportedAs } from "../table/memberTable.ts"
 import type { ProbeOutcome } from "./healthState.ts"
@@ -12,8 +12,8 @@ import type { ProbeOutcome } from "./healthState.ts"
 const roundsMax = 4
 
 /** Records how a round ended, and reports when this node becomes isolated or reconnects. */
-export const noteOutcome = (turn: Turn, outcome: ProbeOutcome): void => {
-  const { state } = turn
+export const noteOutcome = (step: Step, outcome: ProbeOutcome): void => {
+  const { state } = step
   // The target was declared dead during the round. With one member fewer, this failure alone could be a majority.
   if (!isPresent(reportedAs(state.table, outcome.slot))) return
   state.health.outcomes.push(outcome)
@@ -21,7 +21,7 @@ export const noteOutcome = (turn: Turn, outcome: ProbeOutcome): void => {
   const isolated = state.options.isolation && seemsIsolated(state)
   if (isolated === state.health.isolated) return
   state.health.isolated = isolated
-  emit(turn, { _tag: isolated ? "Isolated" : "Reconnected" })
+  emit(step, { _tag: isolated ? "Isolated" : "Reconnected" })
 }
 
 const seemsIsolated = ({ health: { awareness, outcomes }, options, table }: SwimState): boolean => {

@@ -5,7 +5,7 @@
  * is not acted on: the packets are read first, and then every running deadline is extended by the lost time.
  */
 import { suspicionMinMillis } from "../suspicion/suspicion.ts"
-import { type SwimState, emit, type Turn } from "../swimState.ts"
+import { type SwimState, emit, type Step } from "../swimState.ts"
 import { openSync } from "../sync/exchanges.ts"
 import { pickAlive } from "../table/memberTable.ts"
 import { adjustAwareness } from "./awareness.ts"
@@ -20,15 +20,15 @@ const isStall = ({ options }: Pick<SwimState, "options">, lateMillis: number): b
  * Records that this process was stalled for the last `millis`, and asks the shell for the waiting packets. Time that
  * was already compensated does not count again.
  */
-export const onStall = (turn: Turn, millis: number): void => {
-  const { nowMillis, state } = turn
+export const onStall = (step: Step, millis: number): void => {
+  const { nowMillis, state } = step
   const beganAtMillis = Math.max(nowMillis - millis, state.health.compensatedUntilMillis)
   if (state.health.stall !== undefined) {
     state.health.stall.beganAtMillis = Math.min(state.health.stall.beganAtMillis, beganAtMillis)
     return
   }
   if (!isStall(state, nowMillis - beganAtMillis)) return
-  turn.effects.push({ _tag: "DrainInbox" })
+  step.effects.push({ _tag: "DrainInbox" })
   state.health.stall = { noticedAtMillis: nowMillis, beganAtMillis }
 }
 
@@ -36,8 +36,8 @@ export const onStall = (turn: Turn, millis: number): void => {
  * Runs after the waiting packets were read. Extends the running deadlines by the lost time, and worsens the local
  * health score. Reading the packets may have taken long, so that time counts as lost too.
  */
-export const compensateStall = (turn: Turn): void => {
-  const { nowMillis, state } = turn
+export const compensateStall = (step: Step): void => {
+  const { nowMillis, state } = step
   const { stall } = state.health
   if (stall === undefined) return
   const millis = nowMillis - stall.beganAtMillis
@@ -60,9 +60,9 @@ export const compensateStall = (turn: Turn): void => {
     suspicion.deadlineMillis += lost
   }
   if (isLong(state, millis)) state.health.oldNewsUntilMillis = nowMillis + suspicionMinMillis(options, table.present)
-  adjustAwareness(turn, millis > options.probeIntervalMillis * (state.health.awareness + 1) ? 2 : 1)
-  emit(turn, { _tag: "Stalled", millis })
-  if (isLong(state, millis) && state.phase === "member") syncFirst(turn, nowMillis)
+  adjustAwareness(step, millis > options.probeIntervalMillis * (state.health.awareness + 1) ? 2 : 1)
+  emit(step, { _tag: "Stalled", millis })
+  if (isLong(state, millis) && state.phase === "member") syncFirst(step, nowMillis)
 }
 
 /**
@@ -81,9 +81,9 @@ const isLong = ({ options, table }: SwimState, millis: number): boolean =>
  * After a long stall, the other members have probably declared this node dead. A push/pull lets it refute that before
  * it declares any member dead itself.
  */
-const syncFirst = (turn: Turn, nowMillis: number): void => {
-  const { random, state } = turn
+const syncFirst = (step: Step, nowMillis: number): void => {
+  const { random, state } = step
   const [peer] = pickAlive(state, 1, random)
-  if (peer === undefined || !openSync(turn, peer.address, "stall")) return
+  if (peer === undefined || !openSync(step, peer.address, "stall")) return
   state.health.verdictsHeldUntilMillis = nowMillis + state.options.streamTimeoutMillis
 }

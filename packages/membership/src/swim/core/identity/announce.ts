@@ -4,7 +4,7 @@
  */
 import { spread } from "../dissemination/outbox.ts"
 import { allowed } from "../rateWindow.ts"
-import type { SelfChange, Turn } from "../swimState.ts"
+import type { SelfChange, Step } from "../swimState.ts"
 import { generationMax, incarnationMax } from "../table/memberKey.ts"
 import type { MemberRecord } from "../table/memberRecord.ts"
 import { putRecord } from "../table/memberTable.ts"
@@ -16,27 +16,27 @@ const demandsPerSecond = 4
  * Announces this node at an incarnation above the given one. When incarnations run out, it takes a new generation, and
  * returns false if that is delayed or impossible.
  */
-export const announceAbove = (turn: Turn, incarnation: number, change?: SelfChange): boolean => {
-  const { self } = turn.state
+export const announceAbove = (step: Step, incarnation: number, change?: SelfChange): boolean => {
+  const { self } = step.state
   const next = Math.max(self.incarnation, incarnation) + 1
-  if (next <= incarnationMax) announceAs(turn, { ...self, ...change, incarnation: next })
-  else if (change === undefined) return demandGeneration(turn, self.generation + 1)
-  else return announceGeneration(turn, self.generation + 1, change)
+  if (next <= incarnationMax) announceAs(step, { ...self, ...change, incarnation: next })
+  else if (change === undefined) return demandGeneration(step, self.generation + 1)
+  else return announceGeneration(step, self.generation + 1, change)
   return true
 }
 
 /** Announces this node with another address, other labels or capabilities. */
-export const update = (turn: Turn, change: SelfChange): void => {
-  announceAbove(turn, turn.state.self.incarnation, change)
+export const update = (step: Step, change: SelfChange): void => {
+  announceAbove(step, step.state.self.incarnation, change)
 }
 
 /** Announces this node with a generation of at least `least`. Returns false if that would exceed `generationMax`. */
-export const announceGeneration = (turn: Turn, least: number, change: SelfChange = {}): boolean => {
-  const { state } = turn
+export const announceGeneration = (step: Step, least: number, change: SelfChange = {}): boolean => {
+  const { state } = step
   const generation = Math.max(least, state.identity.generationWanted)
-  if (exceedsGenerationMax(turn, generation)) return false
-  turn.effects.push({ _tag: "SaveGeneration", generation })
-  announceAs(turn, { ...state.self, ...change, generation, incarnation: 0 })
+  if (exceedsGenerationMax(step, generation)) return false
+  step.effects.push({ _tag: "SaveGeneration", generation })
+  announceAs(step, { ...state.self, ...change, generation, incarnation: 0 })
   return true
 }
 
@@ -44,11 +44,11 @@ export const announceGeneration = (turn: Turn, least: number, change: SelfChange
  * Like `announceGeneration`, for a change that another member has caused. These changes are rate-limited, so that no
  * peer can keep this node's disk busy. Over the limit it returns false, and the highest demand is met later.
  */
-export const demandGeneration = (turn: Turn, least: number): boolean => {
-  const { nowMillis, state } = turn
-  if (exceedsGenerationMax(turn, least)) return false
+export const demandGeneration = (step: Step, least: number): boolean => {
+  const { nowMillis, state } = step
+  if (exceedsGenerationMax(step, least)) return false
   if (allowed(state.identity.generationWindow, state.self.id, demandsPerSecond, nowMillis)) {
-    return announceGeneration(turn, least)
+    return announceGeneration(step, least)
   }
   state.identity.generationWanted = Math.max(state.identity.generationWanted, least)
   state.due.generation = Math.min(state.due.generation, nowMillis + 1000 / demandsPerSecond)
@@ -56,28 +56,28 @@ export const demandGeneration = (turn: Turn, least: number): boolean => {
 }
 
 /** Takes the generation that the rate limit has delayed, if this node is still a member or joining. */
-export const onGenerationDue = (turn: Turn): void => {
-  const { due, phase, self } = turn.state
-  const { generationWanted } = turn.state.identity
+export const onGenerationDue = (step: Step): void => {
+  const { due, phase, self } = step.state
+  const { generationWanted } = step.state.identity
   due.generation = Infinity
   const isActive = phase === "member" || phase === "joining"
-  if (isActive && generationWanted > self.generation) demandGeneration(turn, generationWanted)
+  if (isActive && generationWanted > self.generation) demandGeneration(step, generationWanted)
 }
 
 /** No correct member reaches such a generation, so it counts as a protocol violation. */
-const exceedsGenerationMax = ({ state }: Turn, generation: number): boolean => {
+const exceedsGenerationMax = ({ state }: Step, generation: number): boolean => {
   if (generation <= generationMax) return false
   state.counters.protocolViolations += 1
   return true
 }
 
 /** Gossips this node's current record, if the node is a member. */
-export const announce = (turn: Turn): void => {
-  if (turn.state.phase === "member") spread(turn, turn.state.self)
+export const announce = (step: Step): void => {
+  if (step.state.phase === "member") spread(step, step.state.self)
 }
 
-const announceAs = (turn: Turn, record: MemberRecord): void => {
-  turn.state.self = record
-  putRecord(turn.state.table, record)
-  announce(turn)
+const announceAs = (step: Step, record: MemberRecord): void => {
+  step.state.self = record
+  putRecord(step.state.table, record)
+  announce(step)
 }

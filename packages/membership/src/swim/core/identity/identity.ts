@@ -8,7 +8,7 @@
  */
 import { failJoin, releaseHeld } from "../joining/admission.ts"
 import { instanceHash } from "../messages.ts"
-import { emit, nextSeq, type Turn } from "../swimState.ts"
+import { emit, nextSeq, type Step } from "../swimState.ts"
 import { dropExchanges } from "../sync/exchanges.ts"
 import { compareProcesses, type MemberProcess } from "../table/memberKey.ts"
 import type { MemberRecord } from "../table/memberRecord.ts"
@@ -21,9 +21,9 @@ const quietMillis = 60_000
 const takeoversMax = 3
 
 /** Handles another process's announcement under this node's name, by checking whether that process still runs. */
-export const onRival = (turn: Turn, other: MemberRecord): void => {
-  const { nowMillis, state } = turn
-  if (other.address === state.self.address) return outlive(turn, other)
+export const onRival = (step: Step, other: MemberRecord): void => {
+  const { nowMillis, state } = step
+  if (other.address === state.self.address) return outlive(step, other)
   const { checked } = state.identity
   const wasJustChecked =
     checked !== undefined && nowMillis < checked.untilMillis && compareProcesses(checked.process, other) === 0
@@ -34,51 +34,51 @@ export const onRival = (turn: Turn, other: MemberRecord): void => {
   state.identity.check = { other, seq, endsAtMillis: nowMillis + timeoutMillis }
   state.due.check = state.identity.check.endsAtMillis
   const target = { id: other.id, generation: other.generation, instanceHash: instanceHash(other.instance) }
-  turn.effects.push({ _tag: "StreamPing", seq, address: other.address, target, timeoutMillis })
+  step.effects.push({ _tag: "StreamPing", seq, address: other.address, target, timeoutMillis })
 }
 
 /** Ends the identity check. `answered` is true if the other process has responded. */
-export const onChecked = (turn: Turn, answered: boolean): void => {
-  const { state } = turn
+export const onChecked = (step: Step, answered: boolean): void => {
+  const { state } = step
   const { check } = state.identity
   if (check === undefined) return
   state.identity.check = undefined
   state.due.check = Infinity
-  if (answered) return conflict(turn, check.other)
-  outlive(turn, check.other)
-  releaseHeld(turn)
+  if (answered) return conflict(step, check.other)
+  outlive(step, check.other)
+  releaseHeld(step)
 }
 
 /** Takes a generation above that of an earlier process of this node, unless the current generation is already higher. */
-export const outlive = (turn: Turn, past: MemberProcess): void => {
-  if (past.generation >= turn.state.self.generation) demandGeneration(turn, past.generation + 1)
+export const outlive = (step: Step, past: MemberProcess): void => {
+  if (past.generation >= step.state.self.generation) demandGeneration(step, past.generation + 1)
 }
 
-const conflict = (turn: Turn, other: MemberRecord): void => {
-  const { state } = turn
+const conflict = (step: Step, other: MemberRecord): void => {
+  const { state } = step
   state.counters.conflicts += 1
   if (state.phase === "joining") {
     return failJoin(
-      turn,
+      step,
       "name_conflict",
       `${other.id} is alive at ${other.address} as generation ${other.generation}, instance ${other.instance}`
     )
   }
   const lost = compareProcesses(other, state.self) > 0
-  emit(turn, { _tag: "NameConflict", other, lost })
-  if (!lost) return announce(turn)
+  emit(step, { _tag: "NameConflict", other, lost })
+  if (!lost) return announce(step)
   switch (state.options.onConflict) {
     case "observe":
       return
     case "takeover":
-      if (!mayTakeOver(turn) || !announceGeneration(turn, other.generation + 1)) giveUp(turn, other)
+      if (!mayTakeOver(step) || !announceGeneration(step, other.generation + 1)) giveUp(step, other)
       return
     case "shutdown":
-      return giveUp(turn, other)
+      return giveUp(step, other)
   }
 }
 
-const mayTakeOver = ({ nowMillis, state }: Turn): boolean => {
+const mayTakeOver = ({ nowMillis, state }: Step): boolean => {
   const { takeovers } = state.identity
   while (takeovers[0] !== undefined && nowMillis - takeovers[0] >= quietMillis) takeovers.shift()
   if (takeovers.length >= takeoversMax) return false
@@ -86,8 +86,8 @@ const mayTakeOver = ({ nowMillis, state }: Turn): boolean => {
   return true
 }
 
-const giveUp = (turn: Turn, by: MemberRecord): void => {
-  turn.state.phase = "superseded"
-  dropExchanges(turn.state)
-  emit(turn, { _tag: "Superseded", by })
+const giveUp = (step: Step, by: MemberRecord): void => {
+  step.state.phase = "superseded"
+  dropExchanges(step.state)
+  emit(step, { _tag: "Superseded", by })
 }

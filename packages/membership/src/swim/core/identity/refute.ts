@@ -5,7 +5,7 @@
 import { gossip, send } from "../dissemination/outbox.ts"
 import { adjustAwareness } from "../health/awareness.ts"
 import { allowed } from "../rateWindow.ts"
-import { emit, type Source, type Turn } from "../swimState.ts"
+import { emit, type Source, type Step } from "../swimState.ts"
 import { compareProcesses } from "../table/memberKey.ts"
 import type { MemberFact, MemberRecord } from "../table/memberRecord.ts"
 import { announceAbove, demandGeneration } from "./announce.ts"
@@ -55,48 +55,48 @@ const fromAnother = (fact: MemberFact): SelfRow => {
 }
 
 /** Reacts to a fact about this node. A node that is leaving, has left or has lost its name ignores the fact. */
-export const aboutSelf = (turn: Turn, fact: MemberFact, source: Source): void => {
-  const { state } = turn
-  if (state.phase === "joining") return beforeAdmission(turn, fact)
+export const aboutSelf = (step: Step, fact: MemberFact, source: Source): void => {
+  const { state } = step
+  if (state.phase === "joining") return beforeAdmission(step, fact)
   if (state.phase !== "member") return
   switch (selfRowFor(state.self, fact)) {
     case "nothing":
       return
     case "answer":
-      return answer(turn, source)
+      return answer(step, source)
     case "refute":
-      return announceAbove(turn, fact.incarnation) ? refuted(turn, fact, source) : undefined
+      return announceAbove(step, fact.incarnation) ? refuted(step, fact, source) : undefined
     case "renew":
-      return demandGeneration(turn, state.self.generation + 1) ? refuted(turn, fact, source) : undefined
+      return demandGeneration(step, state.self.generation + 1) ? refuted(step, fact, source) : undefined
     case "outlive":
-      outlive(turn, fact)
-      return answer(turn, source)
+      outlive(step, fact)
+      return answer(step, source)
     case "rival":
-      if (fact.kind === "alive") onRival(turn, fact)
-      return answer(turn, source)
+      if (fact.kind === "alive") onRival(step, fact)
+      return answer(step, source)
   }
 }
 
 /** A joining node sends no response until it knows that its name is free. */
-const beforeAdmission = (turn: Turn, fact: MemberFact): void => {
-  if (compareProcesses(fact, turn.state.self) === 0) {
-    if (fact.kind !== "alive") announceAbove(turn, fact.incarnation)
-  } else if (fact.kind === "alive") onRival(turn, fact)
-  else if (fact.kind !== "suspect") outlive(turn, fact)
+const beforeAdmission = (step: Step, fact: MemberFact): void => {
+  if (compareProcesses(fact, step.state.self) === 0) {
+    if (fact.kind !== "alive") announceAbove(step, fact.incarnation)
+  } else if (fact.kind === "alive") onRival(step, fact)
+  else if (fact.kind !== "suspect") outlive(step, fact)
 }
 
-const refuted = (turn: Turn, fact: MemberFact, source: Source): void => {
-  turn.state.counters.refutations += 1
-  if (fact.kind === "suspect" || fact.kind === "dead") adjustAwareness(turn, 1)
-  emit(turn, { _tag: "Refuted", accusation: fact.kind === "alive" ? undefined : fact })
-  sendFact(turn, source)
+const refuted = (step: Step, fact: MemberFact, source: Source): void => {
+  step.state.counters.refutations += 1
+  if (fact.kind === "suspect" || fact.kind === "dead") adjustAwareness(step, 1)
+  emit(step, { _tag: "Refuted", accusation: fact.kind === "alive" ? undefined : fact })
+  sendFact(step, source)
 }
 
 /** Sends this node's record to the sender of an outdated fact, at most once a second. */
-const answer = (turn: Turn, source: Source): void => {
-  if (allowed(turn.state.dissemination.introductionWindow, source.from, 1, turn.nowMillis)) sendFact(turn, source)
+const answer = (step: Step, source: Source): void => {
+  if (allowed(step.state.dissemination.introductionWindow, source.from, 1, step.nowMillis)) sendFact(step, source)
 }
 
-const sendFact = (turn: Turn, { address, from, via }: Source): void => {
-  if (address !== undefined && via === "packet") send(turn, { id: from, address }, gossip, turn.state.self)
+const sendFact = (step: Step, { address, from, via }: Source): void => {
+  if (address !== undefined && via === "packet") send(step, { id: from, address }, gossip, step.state.self)
 }

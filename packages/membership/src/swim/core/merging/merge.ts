@@ -21,7 +21,7 @@ import { spread } from "../dissemination/outbox.ts"
 import { isOldNews } from "../health/stall.ts"
 import { aboutSelf } from "../identity/refute.ts"
 import { acceptsVerdictAt, confirmSuspicion, startSuspicion, type Suspicion } from "../suspicion/suspicion.ts"
-import { emit, type Source, type SwimState, type Turn } from "../swimState.ts"
+import { emit, type Source, type SwimState, type Step } from "../swimState.ts"
 import { hasRoomFor, refusal } from "../table/eligibility.ts"
 import { compareKeys, compareProcesses, isPresent, type MemberStanding } from "../table/memberKey.ts"
 import {
@@ -37,12 +37,12 @@ import { echo } from "./echo.ts"
 import { type Row, rowFor, rows } from "./stateTable.ts"
 
 /** Merges one fact into the view. */
-export const merge = (turn: Turn, fact: MemberFact, source: Source): void => {
-  const { nowMillis, state } = turn
-  if (fact.id === state.self.id) return aboutSelf(turn, fact, source)
-  if (fact.kind !== "dead" || source.via === "self" || !canRefute(state, fact.id)) return apply(turn, fact, source)
-  if (source.via === "sync" || isOldNews(state, nowMillis)) return apply(turn, { ...fact, kind: "suspect" }, source)
-  weighVerdict(turn, fact, source)
+export const merge = (step: Step, fact: MemberFact, source: Source): void => {
+  const { nowMillis, state } = step
+  if (fact.id === state.self.id) return aboutSelf(step, fact, source)
+  if (fact.kind !== "dead" || source.via === "self" || !canRefute(state, fact.id)) return apply(step, fact, source)
+  if (source.via === "sync" || isOldNews(state, nowMillis)) return apply(step, { ...fact, kind: "suspect" }, source)
+  weighVerdict(step, fact, source)
 }
 
 /** Only an alive or suspect member gets time to refute. A rumoured process has no suspicion that could expire. */
@@ -58,41 +58,41 @@ const suspicionOf = ({ table }: SwimState, accusation: Accusation): Suspicion | 
   return isSame ? trouble.suspicion : undefined
 }
 
-const weighVerdict = (turn: Turn, verdict: Accusation, source: Source): void => {
-  const { nowMillis, state } = turn
+const weighVerdict = (step: Step, verdict: Accusation, source: Source): void => {
+  const { nowMillis, state } = step
   // A verdict confirms no running suspicion: its author's timer has expired, but the author may never have probed the member.
-  if (suspicionOf(state, verdict) === undefined) apply(turn, { ...verdict, kind: "suspect" }, source)
+  if (suspicionOf(state, verdict) === undefined) apply(step, { ...verdict, kind: "suspect" }, source)
   const suspicion = suspicionOf(state, verdict)
   // The member has refuted it already.
   if (suspicion === undefined) return
   const acceptedAt = acceptsVerdictAt(suspicion, verdict.evidence.confirmations)
-  if (acceptedAt <= nowMillis) return apply(turn, verdict, source)
+  if (acceptedAt <= nowMillis) return apply(step, verdict, source)
   if (acceptedAt >= suspicion.deadlineMillis) return
   suspicion.deadlineMillis = acceptedAt
   state.due.verdicts = Math.min(state.due.verdicts, acceptedAt)
   // Little time is left, so the member must not depend on gossip to hear of it.
-  echo(turn, verdict, "subject", source)
+  echo(step, verdict, "subject", source)
 }
 
-const apply = (turn: Turn, fact: MemberFact, source: Source): void => {
-  const { table } = turn.state
+const apply = (step: Step, fact: MemberFact, source: Source): void => {
+  const { table } = step.state
   const slot = slotOf(table, fact.id)
   const trouble = slot === undefined ? undefined : table.troubles.get(slot)
   const record = slot === undefined ? undefined : table.records[slot]
   const row = rowFor(record, trouble, fact, source.from === fact.id)
-  if (row === rows.isConfirmed) return confirm(turn, fact, trouble?.suspicion, source)
-  if (row === rows.nothingNew) return noteViolation(turn.state, fact, record)
-  if (isAccepted(turn, fact, slot, row)) followRow(turn, fact, row, source)
+  if (row === rows.isConfirmed) return confirm(step, fact, trouble?.suspicion, source)
+  if (row === rows.nothingNew) return noteViolation(step.state, fact, record)
+  if (isAccepted(step, fact, slot, row)) followRow(step, fact, row, source)
 }
 
-const followRow = (turn: Turn, fact: MemberFact, row: Row, source: Source): void => {
-  if (row.take !== "nothing") store(turn, fact, row, source)
-  if (row.spread && source.isCommon !== true) spread(turn, fact)
-  if (row.echo !== "nobody") echo(turn, fact, row.echo, source)
-  if (row.take === "rumour" || row.take === "doubt") boundTombstones(turn)
+const followRow = (step: Step, fact: MemberFact, row: Row, source: Source): void => {
+  if (row.take !== "nothing") store(step, fact, row, source)
+  if (row.spread && source.isCommon !== true) spread(step, fact)
+  if (row.echo !== "nobody") echo(step, fact, row.echo, source)
+  if (row.take === "rumour" || row.take === "doubt") boundTombstones(step)
 }
 
-const isAccepted = ({ state }: Turn, fact: MemberFact, slot: number | undefined, { take }: Row): boolean => {
+const isAccepted = ({ state }: Step, fact: MemberFact, slot: number | undefined, { take }: Row): boolean => {
   if (fact.kind !== "alive" || take === "nothing") return true
   if (take !== "record" && !hasRoomFor(state, fact.id)) {
     state.counters.membersRefusedFull += 1
@@ -106,14 +106,14 @@ const isAccepted = ({ state }: Turn, fact: MemberFact, slot: number | undefined,
 }
 
 /** Counts a confirmation. A push/pull only repeats a stored suspicion, so it confirms nothing. */
-const confirm = (turn: Turn, fact: MemberFact, suspicion: Suspicion | undefined, { via }: Source): void => {
+const confirm = (step: Step, fact: MemberFact, suspicion: Suspicion | undefined, { via }: Source): void => {
   if (via === "sync" || suspicion === undefined || !("by" in fact)) return
   if (!confirmSuspicion(suspicion, fact.by)) return
-  const { due } = turn.state
+  const { due } = step.state
   // A late confirmation ends the suspicion now. A deadline in the past would look like a stall of this process.
-  suspicion.deadlineMillis = Math.max(turn.nowMillis, suspicion.deadlineMillis)
+  suspicion.deadlineMillis = Math.max(step.nowMillis, suspicion.deadlineMillis)
   due.verdicts = Math.min(due.verdicts, suspicion.deadlineMillis)
-  spread(turn, fact)
+  spread(step, fact)
 }
 
 /** Counts a protocol violation if a process has announced different attributes at one incarnation. */
@@ -122,23 +122,23 @@ const noteViolation = ({ counters }: SwimState, fact: MemberFact, record: Member
   if (!sameAttributes(fact, record)) counters.protocolViolations += 1
 }
 
-const store = (turn: Turn, fact: MemberFact, row: Row, source: Source): void => {
-  const { due, table } = turn.state
+const store = (step: Step, fact: MemberFact, row: Row, source: Source): void => {
+  const { due, table } = step.state
   const known = slotOf(table, fact.id)
   const before = known === undefined ? undefined : reportedAs(table, known)
   const recordBefore = known === undefined ? undefined : table.records[known]
-  const slot = fact.kind === "alive" ? storeRecord(turn, fact, row) : storeTrouble(turn, fact, row, source)
+  const slot = fact.kind === "alive" ? storeRecord(step, fact, row) : storeTrouble(step, fact, row, source)
   const suspicion = table.troubles.get(slot)?.suspicion
   if (suspicion !== undefined) due.verdicts = Math.min(due.verdicts, suspicion.deadlineMillis)
   const isUpdated =
     before !== undefined && fact.kind === "alive" && recordBefore !== undefined && !sameAttributes(fact, recordBefore)
   const changes = isUpdated ? row.changes : row.changes.filter((change) => change !== "Updated")
-  report(turn, slot, { fact, changes, previous: before })
+  report(step, slot, { fact, changes, previous: before })
 }
 
 /** Reports the changes to the application. The `previous` standing of each is the `current` one of the change before. */
 const report = (
-  turn: Turn,
+  step: Step,
   slot: number,
   news: {
     readonly fact: MemberFact
@@ -146,11 +146,11 @@ const report = (
     readonly previous: MemberStanding | undefined
   }
 ): void => {
-  const { table } = turn.state
+  const { table } = step.state
   let { previous } = news
   for (const change of news.changes) {
     const current: MemberStanding | undefined = standingAfter[change] ?? previous
-    emit(turn, {
+    emit(step, {
       _tag: "MemberChanged",
       change,
       id: news.fact.id,
@@ -158,7 +158,7 @@ const report = (
       current,
       fact: change === "Suspected" ? (table.troubles.get(slot)?.fact ?? news.fact) : news.fact,
       record: recordAt(table, slot),
-      atMillis: turn.nowMillis
+      atMillis: step.nowMillis
     })
     previous = current
   }
@@ -173,17 +173,17 @@ const standingAfter: Readonly<Partial<Record<ChangeName, MemberStanding>>> = {
   Left: "left"
 }
 
-const storeRecord = (turn: Turn, record: MemberRecord, row: Row): number => {
-  const { table } = turn.state
+const storeRecord = (step: Step, record: MemberRecord, row: Row): number => {
+  const { table } = step.state
   const slot = slotOf(table, record.id)
   const trouble = slot === undefined || row.take === "alive" ? undefined : table.troubles.get(slot)
   if (trouble === undefined || row.take === "record") return putRecord(table, record, trouble)
-  const suspicion = suspect(turn, trouble.fact, table.present + 1)
+  const suspicion = suspect(step, trouble.fact, table.present + 1)
   return putRecord(table, record, { ...trouble, isRumour: false, lastReported: undefined, suspicion })
 }
 
-const storeTrouble = (turn: Turn, fact: Accusation | Departure, row: Row, source: Source): number => {
-  const { nowMillis, state } = turn
+const storeTrouble = (step: Step, fact: Accusation | Departure, row: Row, source: Source): number => {
+  const { nowMillis, state } = step
   const known = slotOf(state.table, fact.id)
   const standing = known === undefined ? undefined : reportedAs(state.table, known)
   const isRumour = row.take === "rumour" || (known !== undefined && standing === undefined)
@@ -193,10 +193,10 @@ const storeTrouble = (turn: Turn, fact: Accusation | Departure, row: Row, source
     isRumour,
     lastReported: isRumour && (standing === "dead" || standing === "left") ? standing : undefined,
     sinceMillis: nowMillis - source.ageMillis,
-    suspicion: isRumour || fact.kind !== "suspect" ? undefined : suspect(turn, fact, state.table.present)
+    suspicion: isRumour || fact.kind !== "suspect" ? undefined : suspect(step, fact, state.table.present)
   }))
 }
 
 /** `n` includes the suspected member, even if it was only rumoured until now. */
-const suspect = ({ nowMillis, state }: Turn, fact: Accusation | Departure, n: number): Suspicion =>
+const suspect = ({ nowMillis, state }: Step, fact: Accusation | Departure, n: number): Suspicion =>
   startSuspicion(state.options, n, fact.by, nowMillis)

@@ -12,7 +12,7 @@ import { noteOutcome } from "../health/isolation.ts"
 import { merge } from "../merging/merge.ts"
 import { type Ack, instanceHash, type Nack, type NotMe, type PingTarget } from "../messages.ts"
 import { onBeat } from "../schedule.ts"
-import { emit, nextSeq, type SwimState, type Turn } from "../swimState.ts"
+import { emit, nextSeq, type SwimState, type Step } from "../swimState.ts"
 import { compareViews } from "../sync/comparison.ts"
 import { compareProcesses, isPresent } from "../table/memberKey.ts"
 import { capability, type Evidence, type MemberRecord } from "../table/memberRecord.ts"
@@ -30,11 +30,11 @@ const blockedReportMillis = 60_000
 const slackMillisMin = 20
 
 /** Advances the probe: starts a round, asks the helpers, or ends the round as failed. */
-export const onProbeDue = (turn: Turn): void => {
-  const { round } = turn.state.probing
-  if (round === undefined) startRound(turn)
-  else if (round.stage === "direct") askHelpers(turn, round)
-  else fail(turn, round)
+export const onProbeDue = (step: Step): void => {
+  const { round } = step.state.probing
+  if (round === undefined) startRound(step)
+  else if (round.stage === "direct") askHelpers(step, round)
+  else fail(step, round)
 }
 
 /** Identifies a record's process as the target of a ping. */
@@ -49,10 +49,10 @@ export const isMe = ({ self }: Pick<SwimState, "self">, target: PingTarget): boo
   target.id === self.id && target.generation === self.generation && target.instanceHash === instanceHash(self.instance)
 
 /** Pings a process. The ping carries a short form of this node's key. */
-export const sendPing = (turn: Turn, seq: number, target: PingTarget, address: string): void => {
-  const { generation, incarnation, instance } = turn.state.self
+export const sendPing = (step: Step, seq: number, target: PingTarget, address: string): void => {
+  const { generation, incarnation, instance } = step.state.self
   send(
-    turn,
+    step,
     { id: target.id, address },
     {
       _tag: "Ping",
@@ -63,8 +63,8 @@ export const sendPing = (turn: Turn, seq: number, target: PingTarget, address: s
   )
 }
 
-const startRound = (turn: Turn): void => {
-  const { nowMillis, random, state } = turn
+const startRound = (step: Step): void => {
+  const { nowMillis, random, state } = step
   const { due, options, selfSlot, table } = state
   const scale = state.health.awareness + 1
   due.probe = onBeat(options, nowMillis + options.probeIntervalMillis * scale)
@@ -93,14 +93,14 @@ const startRound = (turn: Turn): void => {
     stalled: false
   }
   due.probe = nowMillis + options.probeTimeoutMillis * scale
-  sendPing(turn, state.probing.round.seq, targetOf(record), record.address)
+  sendPing(step, state.probing.round.seq, targetOf(record), record.address)
 }
 
 const isProbed = ({ table }: SwimState, slot: number): boolean =>
   isPresent(reportedAs(table, slot)) && recordAt(table, slot) !== undefined
 
-const askHelpers = (turn: Turn, round: ProbeRound): void => {
-  const { nowMillis, random, state } = turn
+const askHelpers = (step: Step, round: ProbeRound): void => {
+  const { nowMillis, random, state } = step
   const { due, options } = state
   round.stage = "indirect"
   due.probe = round.deadlineMillis
@@ -112,7 +112,7 @@ const askHelpers = (turn: Turn, round: ProbeRound): void => {
   for (const { address, id } of round.helpers) {
     state.counters.indirectProbes += 1
     send(
-      turn,
+      step,
       { id, address },
       {
         _tag: "PingReq",
@@ -127,7 +127,7 @@ const askHelpers = (turn: Turn, round: ProbeRound): void => {
   if (!options.streamPings || (round.record.capabilities & capability.streamPing) === 0) return
   round.stream = true
   const { seq } = round
-  turn.effects.push({
+  step.effects.push({
     _tag: "StreamPing",
     seq,
     address: round.record.address,
@@ -137,11 +137,11 @@ const askHelpers = (turn: Turn, round: ProbeRound): void => {
 }
 
 /** If a packet to the target could not be sent, asks the helpers without waiting for the timeout. */
-export const onSendFailed = (turn: Turn, address: string): void => {
-  const { round } = turn.state.probing
+export const onSendFailed = (step: Step, address: string): void => {
+  const { round } = step.state.probing
   if (round?.stage !== "direct" || round.record.address !== address) return
   round.cause = "unreachable"
-  askHelpers(turn, round)
+  askHelpers(step, round)
 }
 
 /** The sender of a response. `sealed` is true if the packet was authenticated, which proves `from`. */
@@ -160,13 +160,13 @@ const isExpected = (round: ProbeRound, sender: Answerer): boolean =>
   [round.record, ...round.helpers].some((record) => isFrom(record, sender))
 
 /** Applies an `Ack` or `NotMe` to the current round. Returns false if it does not belong to that round. */
-export const onAnswer = (turn: Turn, message: Ack | NotMe, sender: Answerer): boolean => {
-  const { round } = turn.state.probing
+export const onAnswer = (step: Step, message: Ack | NotMe, sender: Answerer): boolean => {
+  const { round } = step.state.probing
   if (round?.seq !== message.seq) return false
   // The process that now has the target's address has another id, so it is recognised by that address.
   if (message._tag === "NotMe") {
     if (!isExpected(round, sender) && sender.address !== round.record.address) return false
-    notMe(turn, round)
+    notMe(step, round)
     return true
   }
   if (message.target.id !== round.record.id || !isExpected(round, sender)) return false
@@ -174,87 +174,87 @@ export const onAnswer = (turn: Turn, message: Ack | NotMe, sender: Answerer): bo
     message.target.generation === round.record.generation &&
     message.target.instanceHash === instanceHash(round.record.instance)
   if (!isSame) return false
-  if (isFrom(round.record, sender)) noteRoundTrip(turn, round)
-  compareViews(turn, message.view, round.record.address)
-  succeed(turn, round)
+  if (isFrom(round.record, sender)) noteRoundTrip(step, round)
+  compareViews(step, message.view, round.record.address)
+  succeed(step, round)
   return true
 }
 
-const noteRoundTrip = (turn: Turn, { record, slot, stalled, startedAtMillis }: ProbeRound): void => {
-  if (stalled || turn.state.health.stall !== undefined) return
+const noteRoundTrip = (step: Step, { record, slot, stalled, startedAtMillis }: ProbeRound): void => {
+  if (stalled || step.state.health.stall !== undefined) return
   // The member's departure may have arrived in the same packet as its ack.
-  if (!isPresent(reportedAs(turn.state.table, slot))) return
-  emit(turn, { _tag: "RoundTrip", id: record.id, millis: turn.nowMillis - startedAtMillis })
+  if (!isPresent(reportedAs(step.state.table, slot))) return
+  emit(step, { _tag: "RoundTrip", id: record.id, millis: step.nowMillis - startedAtMillis })
 }
 
 /** Records a helper's nack. Whatever its reason, a nack proves that this node can hear the helper. */
-export const onNack = (turn: Turn, { seq }: Nack, from: string): void => {
-  const { round } = turn.state.probing
+export const onNack = (step: Step, { seq }: Nack, from: string): void => {
+  const { round } = step.state.probing
   if (round?.seq !== seq || !round.helpers.some(({ id }) => id === from) || round.nackedBy.includes(from)) {
-    turn.state.counters.strayAnswers += 1
+    step.state.counters.strayAnswers += 1
   } else round.nackedBy.push(from)
 }
 
 /** Applies the outcome of the round's ping over a stream. */
-export const onStreamAnswer = (turn: Turn, seq: number, answer: "ack" | "not_me" | "silence"): void => {
-  const { round } = turn.state.probing
+export const onStreamAnswer = (step: Step, seq: number, answer: "ack" | "not_me" | "silence"): void => {
+  const { round } = step.state.probing
   if (round?.seq !== seq || answer === "silence") return
-  if (answer === "not_me") return notMe(turn, round)
-  noteStreamOnly(turn, round)
-  succeed(turn, round, false)
+  if (answer === "not_me") return notMe(step, round)
+  noteStreamOnly(step, round)
+  succeed(step, round, false)
 }
 
-const succeed = (turn: Turn, round: ProbeRound, byPacket = true): void => {
-  if (byPacket) turn.state.probing.streamOnly.delete(round.slot)
-  adjustAwareness(turn, -1)
-  endRound(turn, round)
-  noteOutcome(turn, { slot: round.slot, failed: false, expected: 0, nacks: 0 })
+const succeed = (step: Step, round: ProbeRound, byPacket = true): void => {
+  if (byPacket) step.state.probing.streamOnly.delete(round.slot)
+  adjustAwareness(step, -1)
+  endRound(step, round)
+  noteOutcome(step, { slot: round.slot, failed: false, expected: 0, nacks: 0 })
 }
 
-const noteStreamOnly = (turn: Turn, { record, slot }: ProbeRound): void => {
-  const { nowMillis, state } = turn
+const noteStreamOnly = (step: Step, { record, slot }: ProbeRound): void => {
+  const { nowMillis, state } = step
   const seen = state.probing.streamOnly.get(slot) ?? { rounds: 0, reportedAtMillis: -Infinity }
   seen.rounds += 1
   state.probing.streamOnly.set(slot, seen)
   if (seen.rounds < streamOnlyRounds || nowMillis - seen.reportedAtMillis < blockedReportMillis) return
   seen.reportedAtMillis = nowMillis
-  emit(turn, { _tag: "UdpBlocked", id: record.id, address: record.address })
+  emit(step, { _tag: "UdpBlocked", id: record.id, address: record.address })
 }
 
 /**
  * Ends a round because another process has the target's address. If that is a newer process of the same member, its
  * record came with the response, and `accuse` does nothing.
  */
-const notMe = (turn: Turn, round: ProbeRound): void => {
-  turn.state.counters.wrongTargets += 1
+const notMe = (step: Step, round: ProbeRound): void => {
+  step.state.counters.wrongTargets += 1
   round.cause = "not_me"
-  endRound(turn, round)
-  accuse(turn, round)
+  endRound(step, round)
+  accuse(step, round)
 }
 
-const fail = (turn: Turn, round: ProbeRound): void => {
-  const { state } = turn
+const fail = (step: Step, round: ProbeRound): void => {
+  const { state } = step
   state.counters.probesFailed += 1
-  endRound(turn, round)
+  endRound(step, round)
   const expected = round.helpers.length
   const nacks = round.nackedBy.length
   const missing = expected - nacks
   state.counters.nacksMissing += missing
   // Without helpers, only a member's first failure counts. Otherwise a dead peer would slow a cluster of two for ever.
   const isFirst = reportedAs(state.table, round.slot) === "alive"
-  adjustAwareness(turn, expected > 0 ? missing : Number(isFirst))
-  noteOutcome(turn, { slot: round.slot, failed: true, expected, nacks })
-  accuse(turn, round)
+  adjustAwareness(step, expected > 0 ? missing : Number(isFirst))
+  noteOutcome(step, { slot: round.slot, failed: true, expected, nacks })
+  accuse(step, round)
 }
 
 /** The next round starts a period after this one did. */
-const endRound = ({ nowMillis, state }: Turn, round: ProbeRound): void => {
+const endRound = ({ nowMillis, state }: Step, round: ProbeRound): void => {
   state.probing.round = undefined
   state.due.probe = Math.max(nowMillis, round.deadlineMillis)
 }
 
-const accuse = (turn: Turn, round: ProbeRound): void => {
-  const { state } = turn
+const accuse = (step: Step, round: ProbeRound): void => {
+  const { state } = step
   const { generation, id, instance } = round.record
   const current = recordAt(state.table, round.slot)
   if (current?.id !== id || compareProcesses(current, round.record) !== 0) return
@@ -274,5 +274,5 @@ const accuse = (turn: Turn, round: ProbeRound): void => {
     by: state.self.id,
     evidence
   } as const
-  merge(turn, accusation, { via: "self", from: state.self.id, address: undefined, ageMillis: 0 })
+  merge(step, accusation, { via: "self", from: state.self.id, address: undefined, ageMillis: 0 })
 }

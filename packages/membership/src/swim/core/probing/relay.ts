@@ -5,7 +5,7 @@
 import { send } from "../dissemination/outbox.ts"
 import type { Ack, NotMe, PingReq } from "../messages.ts"
 import { allowed } from "../rateWindow.ts"
-import { nextSeq, type SwimState, type Turn } from "../swimState.ts"
+import { nextSeq, type SwimState, type Step } from "../swimState.ts"
 import { viewHash } from "../sync/comparison.ts"
 import { slotOf } from "../table/memberTable.ts"
 import { type Answerer, isFrom, isMe, sendPing } from "./probe.ts"
@@ -29,19 +29,19 @@ const longestRoundMillis = ({ options }: SwimState): number => options.awareness
 type Requester = Pick<Answerer, "address" | "from">
 
 /** Pings the target for the sender, or responds with a nack if the sender is over its limits. */
-export const onPingReq = (turn: Turn, message: PingReq, sender: Requester): void => {
-  const { nowMillis, state } = turn
+export const onPingReq = (step: Step, message: PingReq, sender: Requester): void => {
+  const { nowMillis, state } = step
   const origin = { id: sender.from, address: sender.address }
   if (isMe(state, message.target)) {
     const { seq, target } = message
-    return send(turn, origin, { _tag: "Ack", seq, target, wantsRecord: false, view: viewHash(state) })
+    return send(step, origin, { _tag: "Ack", seq, target, wantsRecord: false, view: viewHash(state) })
   }
   if (
     !hasRoomFor(state, sender) ||
     !allowed(state.probing.relayWindow, sender.from, state.options.pingReqsPerSecond, nowMillis)
   ) {
     state.counters.pingReqsRefused += 1
-    return send(turn, origin, { _tag: "Nack", seq: message.seq, reason: "rate_limited" })
+    return send(step, origin, { _tag: "Nack", seq: message.seq, reason: "rate_limited" })
   }
   const budgetMillis = Math.min(message.budgetMillis, longestRoundMillis(state))
   const relay: Relay = {
@@ -57,7 +57,7 @@ export const onPingReq = (turn: Turn, message: PingReq, sender: Requester): void
   }
   state.probing.relays.set(relay.seq, relay)
   state.due.relays = Math.min(state.due.relays, relay.nackAtMillis)
-  sendPing(turn, relay.seq, relay.target, message.address)
+  sendPing(step, relay.seq, relay.target, message.address)
 }
 
 /** A requester is matched by its id or its address, because the id in an unauthenticated packet may be forged. */
@@ -74,8 +74,8 @@ const hasRoomFor = ({ probing: { relays } }: SwimState, { address, from }: Reque
  * Forwards a response to the requester, with the target's record if that is newer than the requester's. Returns false
  * if the response belongs to no relay.
  */
-export const onRelayAnswer = (turn: Turn, message: Ack | NotMe, sender: Answerer): boolean => {
-  const { state } = turn
+export const onRelayAnswer = (step: Step, message: Ack | NotMe, sender: Answerer): boolean => {
+  const { state } = step
   const relay = state.probing.relays.get(message.seq)
   if (relay === undefined || !isFromTarget(relay, message, sender)) return false
   state.probing.relays.delete(relay.seq)
@@ -84,7 +84,7 @@ export const onRelayAnswer = (turn: Turn, message: Ack | NotMe, sender: Answerer
   const isNewer =
     record !== undefined && (record.generation > relay.target.generation || record.incarnation > relay.incarnation)
   send(
-    turn,
+    step,
     { id: relay.origin, address: relay.originAddress },
     message._tag === "Ack"
       ? { ...message, seq: relay.originSeq, wantsRecord: false }
@@ -107,15 +107,15 @@ const isFromTarget = ({ address, target }: Relay, message: Ack | NotMe, sender: 
 }
 
 /** Sends the nacks that are due, and removes the relays that have expired. */
-export const onRelaysDue = (turn: Turn): void => {
-  const { nowMillis, state } = turn
+export const onRelaysDue = (step: Step): void => {
+  const { nowMillis, state } = step
   state.due.relays = Infinity
   for (const relay of state.probing.relays.values()) {
     if (nowMillis >= relay.endsAtMillis) state.probing.relays.delete(relay.seq)
     if (nowMillis >= relay.nackAtMillis) {
       relay.nackAtMillis = Infinity
       const { origin, originAddress, originSeq } = relay
-      send(turn, { id: origin, address: originAddress }, { _tag: "Nack", seq: originSeq, reason: "no_answer" })
+      send(step, { id: origin, address: originAddress }, { _tag: "Nack", seq: originSeq, reason: "no_answer" })
     }
     if (nowMillis < relay.endsAtMillis) {
       state.due.relays = Math.min(state.due.relays, relay.nackAtMillis, relay.endsAtMillis)

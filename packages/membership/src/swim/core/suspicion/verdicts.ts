@@ -1,11 +1,11 @@
 /** Declares a member dead when its suspicion times out, at exactly the incarnation that was suspected. */
 import { merge } from "../merging/merge.ts"
-import type { Turn } from "../swimState.ts"
+import type { Step } from "../swimState.ts"
 import type { Trouble } from "../table/memberTable.ts"
 
 /** Declares the members dead whose suspicion has timed out, and schedules the next verdict. */
-export const onVerdictsDue = (turn: Turn): void => {
-  const { nowMillis, state } = turn
+export const onVerdictsDue = (step: Step): void => {
+  const { nowMillis, state } = step
   state.due.verdicts = Infinity
   if (nowMillis < state.health.verdictsHeldUntilMillis) {
     state.due.verdicts = state.health.verdictsHeldUntilMillis
@@ -18,14 +18,14 @@ export const onVerdictsDue = (turn: Turn): void => {
       suspicion.extended = true
       suspicion.deadlineMillis = nowMillis + suspicion.minMillis
     }
-    if (suspicion.deadlineMillis <= nowMillis) condemn(turn, trouble)
+    if (suspicion.deadlineMillis <= nowMillis) condemn(step, trouble)
     else state.due.verdicts = Math.min(state.due.verdicts, suspicion.deadlineMillis)
   }
 }
 
-const condemn = (turn: Turn, { fact, suspicion }: Trouble): void => {
+const condemn = (step: Step, { fact, suspicion }: Trouble): void => {
   if (fact.kind !== "suspect") return
-  const by = turn.state.self.id
+  const by = step.state.self.id
   const evidence = { ...fact.evidence, confirmations: suspicion?.confirmedBy.length ?? 0 }
-  merge(turn, { ...fact, kind: "dead", by, evidence }, { via: "self", from: by, address: undefined, ageMillis: 0 })
+  merge(step, { ...fact, kind: "dead", by, evidence }, { via: "self", from: by, address: undefined, ageMillis: 0 })
 }

@@ -5,7 +5,7 @@ import { merge } from "../merging/merge.ts"
 import { bucketsMax, type SyncEntry, type SyncRefused, type SyncRequest } from "../messages.ts"
 import { pushPullScale } from "../options.ts"
 import { jittered, syncSoon } from "../schedule.ts"
-import type { Source, SwimEvent, SwimState, Turn } from "../swimState.ts"
+import type { Source, SwimEvent, SwimState, Step } from "../swimState.ts"
 import { hasRoomFor, syncRefusal } from "../table/eligibility.ts"
 import { compareKeys } from "../table/memberKey.ts"
 import { keyAt, pickAlive, slotOf } from "../table/memberTable.ts"
@@ -16,8 +16,8 @@ import type { Exchange } from "./syncState.ts"
  * Opens the periodic exchange with a random alive member. The first exchanges after a join come early. When many nodes
  * join at once, each learns only some of the others from its seed, and so has few members to gossip with.
  */
-export const onSyncDue = (turn: Turn): void => {
-  const { nowMillis, random, state } = turn
+export const onSyncDue = (step: Step): void => {
+  const { nowMillis, random, state } = step
   const { options, table } = state
   const periodMillis = options.pushPullIntervalMillis * pushPullScale(table.present)
   state.due.sync = nowMillis + jittered(Math.min(periodMillis, state.sync.earlyIntervalMillis), random)
@@ -25,26 +25,26 @@ export const onSyncDue = (turn: Turn): void => {
     state.sync.earlyIntervalMillis < periodMillis ? 2 * state.sync.earlyIntervalMillis : Infinity
   if (state.phase !== "member") return
   const [peer] = pickAlive(state, 1, random)
-  if (peer !== undefined) openSync(turn, peer.address, "periodic")
+  if (peer !== undefined) openSync(step, peer.address, "periodic")
 }
 
 /** Responds to another node's request with the entries that differ, or with a refusal. */
-export const onSyncRequested = (turn: Turn, exchange: number, request: SyncRequest): void => {
-  const { nowMillis, state } = turn
+export const onSyncRequested = (step: Step, exchange: number, request: SyncRequest): void => {
+  const { nowMillis, state } = step
   const refused = refusalOf(state, request)
   if (refused !== undefined) {
     state.counters.syncsRefused += 1
-    turn.effects.push({ _tag: "AnswerSync", exchange, answer: { _tag: "SyncRefused", reason: refused } })
+    step.effects.push({ _tag: "AnswerSync", exchange, answer: { _tag: "SyncRefused", reason: refused } })
     return
   }
-  if (!request.joining) merge(turn, request.sender, fromSync(request.sender.id, 0))
+  if (!request.joining) merge(step, request.sender, fromSync(request.sender.id, 0))
   const answer = answerTo(state, request.salt, usable(request.buckets), nowMillis)
-  turn.effects.push({ _tag: "AnswerSync", exchange, answer: { _tag: "SyncAnswer", ...answer } })
+  step.effects.push({ _tag: "AnswerSync", exchange, answer: { _tag: "SyncAnswer", ...answer } })
 }
 
 /** Merges a part of a response or of a closing push. After a response's last part, pushes this node's newer facts. */
-export const onSyncEntries = (turn: Turn, event: Extract<SwimEvent, { _tag: "SyncEntries" }>): void => {
-  const { state } = turn
+export const onSyncEntries = (step: Step, event: Extract<SwimEvent, { _tag: "SyncEntries" }>): void => {
+  const { state } = step
   if (state.phase === "left" || state.phase === "superseded") {
     state.counters.inboundIgnored += 1
     return
@@ -56,45 +56,45 @@ export const onSyncEntries = (turn: Turn, event: Extract<SwimEvent, { _tag: "Syn
   }
   const isCommon = exchange?.reason === "join" && state.phase === "joining"
   for (const entry of event.entries) {
-    takeEntry(turn, entry, event.from, isCommon)
+    takeEntry(step, entry, event.from, isCommon)
     if (exchange !== undefined) noteBetter(state, exchange, entry)
   }
   if (event.last && exchange !== undefined && event.exchange !== undefined) {
-    onAnswered(turn, event.exchange, exchange, event)
+    onAnswered(step, event.exchange, exchange, event)
   }
 }
 
 const onAnswered = (
-  turn: Turn,
+  step: Step,
   id: number,
   exchange: Exchange,
   { differing, from }: Pick<Extract<SwimEvent, { _tag: "SyncEntries" }>, "differing" | "from">
 ): void => {
   const { address, reason } = exchange
-  if (reason === "seed" || reason === "join") turn.state.sync.seedIds.set(address, from)
-  if (reason === "seed" || reason === "heal") syncSoon(turn)
-  if (reason === "stall") endStallSync(turn)
-  if (reason === "join") onJoinAnswered(turn, id, exchange)
-  else pushBack(turn, id, exchange, differing)
+  if (reason === "seed" || reason === "join") step.state.sync.seedIds.set(address, from)
+  if (reason === "seed" || reason === "heal") syncSoon(step)
+  if (reason === "stall") endStallSync(step)
+  if (reason === "join") onJoinAnswered(step, id, exchange)
+  else pushBack(step, id, exchange, differing)
 }
 
 /** Ends an exchange that this node opened and that has failed. */
-export const onSyncFailed = (turn: Turn, id: number, failure: SeedFailure): void => {
-  const { state } = turn
+export const onSyncFailed = (step: Step, id: number, failure: SeedFailure): void => {
+  const { state } = step
   const exchange = state.sync.exchanges.get(id)
   if (exchange === undefined) return
   state.sync.exchanges.delete(id)
   state.counters.syncsFailed += 1
-  if (exchange.reason === "stall") endStallSync(turn)
-  if (exchange.reason === "join") onJoinUnanswered(turn, failure)
+  if (exchange.reason === "stall") endStallSync(step)
+  if (exchange.reason === "join") onJoinUnanswered(step, failure)
 }
 
 /** Fails the exchanges whose outcome the shell has not reported in time. */
-export const onExchangesDue = (turn: Turn): void => {
-  const { nowMillis, state } = turn
+export const onExchangesDue = (step: Step): void => {
+  const { nowMillis, state } = step
   state.due.exchanges = Infinity
   for (const [id, { address, endsAtMillis }] of state.sync.exchanges) {
-    if (endsAtMillis <= nowMillis) onSyncFailed(turn, id, seedFailure(`no answer from ${address}`))
+    if (endsAtMillis <= nowMillis) onSyncFailed(step, id, seedFailure(`no answer from ${address}`))
     else state.due.exchanges = Math.min(state.due.exchanges, endsAtMillis)
   }
 }
@@ -119,10 +119,10 @@ const fromSync = (from: string, ageMillis: number, isCommon = false): Source => 
 })
 
 /** Merges the announcement first, so that an accusation is not stored as a rumour. Ignores an expired tombstone. */
-const takeEntry = (turn: Turn, { ageMillis, doubt, record }: SyncEntry, from: string, isCommon: boolean): void => {
-  if (record !== undefined) merge(turn, record, fromSync(from, 0, isCommon))
-  if (doubt === undefined || ageMillis >= turn.state.options.tombstoneTtlMillis) return
-  merge(turn, doubt, fromSync(from, doubt.kind === "suspect" ? 0 : ageMillis, isCommon))
+const takeEntry = (step: Step, { ageMillis, doubt, record }: SyncEntry, from: string, isCommon: boolean): void => {
+  if (record !== undefined) merge(step, record, fromSync(from, 0, isCommon))
+  if (doubt === undefined || ageMillis >= step.state.options.tombstoneTtlMillis) return
+  merge(step, doubt, fromSync(from, doubt.kind === "suspect" ? 0 : ageMillis, isCommon))
 }
 
 const noteBetter = (state: SwimState, exchange: Exchange, { doubt, record }: SyncEntry): void => {
@@ -134,7 +134,7 @@ const noteBetter = (state: SwimState, exchange: Exchange, { doubt, record }: Syn
   if (compareKeys(ours, theirs) > 0) exchange.better.add(slot)
 }
 
-const endStallSync = ({ nowMillis, state }: Turn): void => {
+const endStallSync = ({ nowMillis, state }: Step): void => {
   state.health.verdictsHeldUntilMillis = nowMillis
   if (state.table.suspicions.size > 0) state.due.verdicts = Math.min(state.due.verdicts, nowMillis)
 }

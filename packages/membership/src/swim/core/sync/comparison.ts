@@ -8,7 +8,7 @@
 import { hasFacts } from "../dissemination/gossipQueue.ts"
 import { pushPullScale } from "../options.ts"
 import { jittered } from "../schedule.ts"
-import type { SwimState, Turn } from "../swimState.ts"
+import type { SwimState, Step } from "../swimState.ts"
 import { openSync } from "./exchanges.ts"
 
 /** This many consecutive mismatches open a push/pull. */
@@ -21,8 +21,8 @@ const firstBackoffShare = 1 / 12
 export const viewHash = ({ table }: Pick<SwimState, "table">): number => table.viewHash >>> 0
 
 /** Compares the hash in a member's ack with this node's, and opens a push/pull if they keep differing. */
-export const compareViews = (turn: Turn, view: number, address: string): void => {
-  const { nowMillis, random, state } = turn
+export const compareViews = (step: Step, view: number, address: string): void => {
+  const { nowMillis, random, state } = step
   const { options, table } = state
   const { comparison } = state.sync
   const periodMillis = options.pushPullIntervalMillis * pushPullScale(table.present)
@@ -36,7 +36,7 @@ export const compareViews = (turn: Turn, view: number, address: string): void =>
   if (state.phase !== "member" || hasFacts(state.dissemination.queue)) return
   comparison.mismatches += 1
   if (comparison.mismatches < mismatchesMax || nowMillis < comparison.backoffUntilMillis) return
-  if (!openSync(turn, address, "differs")) return
+  if (!openSync(step, address, "differs")) return
   const backoffMillis = Math.max(periodMillis * firstBackoffShare, comparison.backoffMillis)
   comparison.mismatches = 0
   comparison.backoffUntilMillis = nowMillis + jittered(backoffMillis, random)

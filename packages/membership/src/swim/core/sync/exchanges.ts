@@ -1,6 +1,6 @@
 /** Push/pulls that this node opens, from their request to the closing push. */
 import type { SyncEntry } from "../messages.ts"
-import type { SwimState, Turn } from "../swimState.ts"
+import type { SwimState, Step } from "../swimState.ts"
 import { bucketCount, bucketOf, digestOf, entryAt, heldSlots } from "./syncEntries.ts"
 import type { Exchange } from "./syncState.ts"
 
@@ -11,8 +11,8 @@ const exchangesMax = 16
 const graceMillis = 1000
 
 /** Opens a push/pull; false when too many are open already. */
-export const openSync = (turn: Turn, address: string, reason: Exchange["reason"]): boolean => {
-  const { nowMillis, random, state } = turn
+export const openSync = (step: Step, address: string, reason: Exchange["reason"]): boolean => {
+  const { nowMillis, random, state } = step
   if (state.sync.exchanges.size >= exchangesMax) return false
   const isFull = reason === "join"
   const salt = Math.floor(random() * 2 ** 32)
@@ -36,7 +36,7 @@ export const openSync = (turn: Turn, address: string, reason: Exchange["reason"]
     endsAtMillis
   })
   state.due.exchanges = Math.min(state.due.exchanges, endsAtMillis)
-  turn.effects.push({
+  step.effects.push({
     _tag: "OpenSync",
     exchange: state.sync.exchangeCount,
     address,
@@ -47,8 +47,8 @@ export const openSync = (turn: Turn, address: string, reason: Exchange["reason"]
 }
 
 /** Closes an exchange by pushing the entries that the peer lacks, or has in an older version. */
-export const pushBack = (turn: Turn, id: number, exchange: Exchange, differing: ReadonlyArray<number>): void => {
-  const { nowMillis, state } = turn
+export const pushBack = (step: Step, id: number, exchange: Exchange, differing: ReadonlyArray<number>): void => {
+  const { nowMillis, state } = step
   state.sync.exchanges.delete(id)
   const slots = new Set(exchange.better)
   const { buckets } = exchange.request
@@ -61,7 +61,7 @@ export const pushBack = (turn: Turn, id: number, exchange: Exchange, differing: 
     }
   }
   const entries = Array.from(slots, (slot) => entryAt(state, slot, nowMillis))
-  turn.effects.push({ _tag: "PushSync", exchange: id, push: { _tag: "SyncPush", entries } })
+  step.effects.push({ _tag: "PushSync", exchange: id, push: { _tag: "SyncPush", entries } })
 }
 
 /** Forgets the exchanges of a node that is leaving or has lost its name, so that a late response cannot bring it back. */

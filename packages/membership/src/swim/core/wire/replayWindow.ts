@@ -22,13 +22,13 @@ export const makeReplayWindow = (floor: number): ReplayWindow => {
 }
 
 /** Whether a number is new, seen before (`duplicate`), or too old to tell (`stale`). */
-export const lookAt = (window: ReplayWindow, seq: number): "new" | "duplicate" | "stale" => {
+export const classifySeq = (window: ReplayWindow, seq: number): "new" | "duplicate" | "stale" => {
   if (seq > window.highest) return "new"
   if (seq <= window.highest - replayWindowSize) return "stale"
   return ((window.words[wordOf(seq)] ?? 0) & bitOf(seq)) === 0 ? "new" : "duplicate"
 }
 
-/** Notes a number that `lookAt` calls new; only for what is authentic. */
+/** Notes a number that `classifySeq` calls new; only for what is authentic. */
 export const markSeen = (window: ReplayWindow, seq: number): void => {
   if (seq > window.highest) {
     const passed = Math.min(wordsCount, Math.floor(seq / 32) - Math.floor(window.highest / 32))

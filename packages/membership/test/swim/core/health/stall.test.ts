@@ -17,7 +17,7 @@ const deadlineOf = (bench: Bench): number => {
   return trouble?.suspicion?.deadlineMillis ?? Number.NaN
 }
 
-/** Passes without a turn of the process. */
+/** Lets time pass without a step. */
 const standStill = (bench: Bench, millis: number): void => {
   bench.nowMillis += millis
 }

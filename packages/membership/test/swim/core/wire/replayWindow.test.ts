@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import * as fc from "fast-check"
 
 import {
-  lookAt,
+  classifySeq,
   makeReplayWindow,
   markSeen,
   type ReplayWindow,
@@ -10,7 +10,7 @@ import {
 } from "../../../../src/swim/core/wire/replayWindow.ts"
 
 const take = (window: ReplayWindow, seq: number) => {
-  const seen = lookAt(window, seq)
+  const seen = classifySeq(window, seq)
   if (seen === "new") markSeen(window, seq)
   return seen
 }

@@ -32,7 +32,7 @@ export const scheduleRead = (
   pauseMillis: number
 ): ContenderState => ({
   ...state,
-  lookAtMillis: nowMillis + pauseMillis * (0.8 + 0.2 * random)
+  pollAtMillis: nowMillis + pauseMillis * (0.8 + 0.2 * random)
 })
 
 /** Schedules a read soon after a call that failed. */

@@ -1,6 +1,6 @@
 /** The holder renews its lease, until it steps down or loses the lease. */
 import { coverOwnTerm } from "../cover.ts"
-import { dropSilent } from "../failsafe.ts"
+import { dropUnreachable } from "../failsafe.ts"
 import type { ContenderState, Holding, LossReason } from "../leaseContenderState.ts"
 import { ask, type Moment, nothing, type Step } from "./calls.ts"
 
@@ -12,7 +12,7 @@ export const confirmed = ({ timing }: ContenderState, role: Holding, sentAtMilli
   ...(timing.outageMillis !== undefined && {
     failsafe: {
       renewedAtMillis: sentAtMillis,
-      followers: dropSilent(role.failsafe?.followers ?? new Map(), sentAtMillis, timing)
+      followers: dropUnreachable(role.failsafe?.followers ?? new Map(), sentAtMillis, timing)
     }
   })
 })
@@ -53,7 +53,7 @@ export const lose = (
     vacantSinceMillis: Math.min(nowMillis, validUntilMillis),
     pending: undefined,
     sighting: undefined,
-    lookAtMillis: nowMillis
+    pollAtMillis: nowMillis
   },
   [{ _tag: "Lost", epoch, reason }]
 ]
