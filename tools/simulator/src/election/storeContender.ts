@@ -122,7 +122,7 @@ export class StoreContender implements Contender<StoreMessage> {
   }
 
   #lookForDeath(nowMillis: number): void {
-    const holder = this.#state.sighting?.lease?.holder
+    const holder = this.#state.observation?.lease?.holder
     if (holder === undefined || holder === this.#mourned || holder === this.#state.holder) return
     const death = this.process?.deaths().find(({ proof }) => proof === proofOf(holder))
     if (death === undefined) return

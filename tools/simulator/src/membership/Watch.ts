@@ -7,7 +7,7 @@
 import type { SwimNews } from "@coterie/membership/-/src/swim/core/changes.ts"
 import type { SwimState } from "@coterie/membership/-/src/swim/core/swimState.ts"
 import type { MemberFact, MemberRecord } from "@coterie/membership/-/src/swim/core/table/memberRecord.ts"
-import { reportedAs, type Trouble } from "@coterie/membership/-/src/swim/core/table/memberTable.ts"
+import { reportedAs, type Problem } from "@coterie/membership/-/src/swim/core/table/memberTable.ts"
 
 import {
   Announcements,
@@ -31,7 +31,7 @@ const countEvery = 64
 /** What one process held after its last step. */
 interface Shadow {
   readonly records: Array<MemberRecord | undefined>
-  readonly troubles: Map<number, Trouble>
+  readonly problems: Map<number, Problem>
   /** Last fact by slot; stays when the member is forgotten. */
   readonly facts: Array<MemberFact | undefined>
   readonly paths: EventPaths
@@ -61,7 +61,7 @@ export class Watch implements Observer {
     this.#announcements.announced(self)
     if (!isWatched(member, this.#membersMax())) return
     const paths = new EventPaths(known ? "alive" : undefined)
-    this.#shadows.set(member, { records: [], troubles: new Map(), facts: [], paths, self, steps: 0 })
+    this.#shadows.set(member, { records: [], problems: new Map(), facts: [], paths, self, steps: 0 })
   }
 
   /** An application hears something. */
@@ -100,27 +100,27 @@ export class Watch implements Observer {
   }
 
   #compare(member: Member, state: SwimState, shadow: Shadow): void {
-    const { records, troubles } = state.table
+    const { records, problems } = state.table
     for (let slot = 0; slot < records.length; slot += 1) {
       if (records[slot] !== shadow.records[slot]) this.#changed(member, state, shadow, slot)
     }
-    if (troubles.size === 0 && shadow.troubles.size === 0) return
-    for (const [slot, trouble] of troubles) {
-      if (shadow.troubles.get(slot) !== trouble) this.#changed(member, state, shadow, slot)
+    if (problems.size === 0 && shadow.problems.size === 0) return
+    for (const [slot, problem] of problems) {
+      if (shadow.problems.get(slot) !== problem) this.#changed(member, state, shadow, slot)
     }
-    for (const slot of shadow.troubles.keys()) {
-      if (!troubles.has(slot)) this.#changed(member, state, shadow, slot)
+    for (const slot of shadow.problems.keys()) {
+      if (!problems.has(slot)) this.#changed(member, state, shadow, slot)
     }
   }
 
   #changed(member: Member, state: SwimState, shadow: Shadow, slot: number): void {
     const { table } = state
     const record = table.records[slot]
-    const trouble = table.troubles.get(slot)
+    const problem = table.problems.get(slot)
     shadow.records[slot] = record
-    if (trouble === undefined) shadow.troubles.delete(slot)
-    else shadow.troubles.set(slot, trouble)
-    const fact = trouble?.fact ?? record
+    if (problem === undefined) shadow.problems.delete(slot)
+    else shadow.problems.set(slot, problem)
+    const fact = problem?.fact ?? record
     if (fact === undefined) return
     this.#complain(member, keyNeverFalls(shadow.facts[slot], fact))
     this.#complain(member, this.#announcements.complaint(fact))

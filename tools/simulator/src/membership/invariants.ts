@@ -141,11 +141,11 @@ export const queueIsBounded = ({ dissemination: { queue } }: SwimState, membersM
 /** The counts beside the views are those of the views. */
 export const countsAreRight = (table: MemberTable): Complaint => {
   const counts = { alive: 0, suspect: 0, dead: 0, left: 0, hidden: 0 }
-  for (const { fact, isRumour, lastReported } of table.troubles.values()) {
+  for (const { fact, isRumour, lastReported } of table.problems.values()) {
     counts[isRumour ? (lastReported ?? "hidden") : fact.kind] += 1
   }
   for (const [slot, record] of table.records.entries()) {
-    if (record !== undefined && !table.troubles.has(slot)) counts.alive += 1
+    if (record !== undefined && !table.problems.has(slot)) counts.alive += 1
   }
   const held = [table.present, table.suspects, table.dead, table.left, table.rumoured].join(" ")
   const right = [counts.alive + counts.suspect, counts.suspect, counts.dead, counts.left, counts.hidden].join(" ")

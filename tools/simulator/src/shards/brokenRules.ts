@@ -69,13 +69,13 @@ export const forget = (state: ContenderState, rule: BrokenRule | undefined, nowM
 }
 
 const forgetAsFollower = (state: ContenderState, rule: BrokenRule): ContenderState => {
-  const { following, sighting, timing } = state
+  const { following, observation, timing } = state
   if (following !== undefined) {
     if (rule === "bound") return { ...state, following: { ...following, boundUntilMillis: -Infinity } }
     return rule === "covered" ? { ...state, following: { ...following, listedUntilMillis: Infinity } } : state
   }
-  if (rule !== "listed" || sighting?.lease === undefined) return state
-  return { ...state, sighting: { ...sighting, lease: { ...sighting.lease, ttlMillis: timing.ttlMillis } } }
+  if (rule !== "listed" || observation?.lease === undefined) return state
+  return { ...state, observation: { ...observation, lease: { ...observation.lease, ttlMillis: timing.ttlMillis } } }
 }
 
 /** Has a follower give its name in place of its run. */

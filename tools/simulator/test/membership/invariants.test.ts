@@ -1,7 +1,7 @@
 /** Every check says nothing about what is right, and something about the rule that it is there for when that is broken. */
 import type { MemberChanged } from "@coterie/membership/-/src/swim/core/changes.ts"
 import type { MemberFact, MemberRecord } from "@coterie/membership/-/src/swim/core/table/memberRecord.ts"
-import { putRecord, putTrouble } from "@coterie/membership/-/src/swim/core/table/memberTable.ts"
+import { putRecord, putProblem } from "@coterie/membership/-/src/swim/core/table/memberTable.ts"
 import { assert, describe, it } from "vitest"
 
 import { disagreement } from "../../src/membership/agreement.ts"
@@ -204,7 +204,7 @@ describe("a run notices a broken rule", () => {
     const complaint = complaintAbout((member) => {
       const { generation, id, incarnation, instance } = recordAt(member, 0)
       const fact = { kind: "dead", id, generation, instance, incarnation, by: "n1", evidence } as const
-      putTrouble(stateOf(member).table, id, (slot) => ({
+      putProblem(stateOf(member).table, id, (slot) => ({
         slot,
         fact,
         isRumour: false,

@@ -119,7 +119,7 @@ export const makeLeaseElectionNode = Effect.fnUntraced(function* (
         yield* reporter.reachable(state.reachable)
       }
       yield* logWait(yield* wait)
-      const seen = state.sighting?.lease?.holder
+      const seen = state.observation?.lease?.holder
       yield* holders.watch(seen === holder ? undefined : seen)
     })
   })

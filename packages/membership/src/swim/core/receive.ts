@@ -64,7 +64,7 @@ const isKnown = ({ table }: SwimState, id: string, sender: Ping["sender"]): bool
   const slot = slotOf(table, id)
   const record = slot === undefined ? undefined : table.records[slot]
   if (slot === undefined || record === undefined) return false
-  const doubt = table.troubles.get(slot)?.fact
+  const doubt = table.problems.get(slot)?.fact
   if (doubt !== undefined && compareProcesses(record, doubt) < 0) return false
   if (record.generation !== sender.generation) return record.generation > sender.generation
   return instanceHash(record.instance) !== sender.instanceHash || record.incarnation >= sender.incarnation

@@ -88,7 +88,7 @@ export class Bench {
     assert(fact.kind === "dead")
     this.hear({ ...fact, kind: "suspect" }, "z", 0)
     const { table } = this.state
-    const suspicion = table.troubles.get(slotOf(table, fact.id) ?? -1)?.suspicion
+    const suspicion = table.problems.get(slotOf(table, fact.id) ?? -1)?.suspicion
     if (suspicion !== undefined) suspicion.startedAtMillis -= suspicion.minMillis
     this.hear({ ...fact, evidence: { ...fact.evidence, confirmations: 1 } }, "z", 0)
   }
@@ -138,7 +138,7 @@ export class Bench {
     if (slot === undefined) return "unknown"
     const key = keyAt(this.state.table, slot)
     const shown: MemberStanding | "hidden" = reportedAs(this.state.table, slot) ?? "hidden"
-    const timer = this.state.table.troubles.get(slot)?.suspicion === undefined ? "" : " timer"
+    const timer = this.state.table.problems.get(slot)?.suspicion === undefined ? "" : " timer"
     return `${shown === key?.kind ? shown : `${shown} ${key?.kind}`} ${key?.generation}/${key?.incarnation}${timer}`
   }
 }

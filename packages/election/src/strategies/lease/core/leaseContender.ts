@@ -41,7 +41,7 @@ export const startContender = (options: {
   holder: options.holder,
   timing: options.timing,
   role: { _tag: "Waiting" },
-  sighting: undefined,
+  observation: undefined,
   highestEpoch: 0,
   mustRead: false,
   pending: undefined,

@@ -14,7 +14,7 @@ import { type ContenderState, expiresAtMillis, knownLeader, leaseLeftMillis, nod
 export const explainLease = (state: ContenderState, nowMillis: number, lastTerm: number): LeadershipExplanation => {
   const known = knownLeader(state, nowMillis)
   const leader = known?.holder
-  const holder = state.role._tag === "Waiting" ? state.sighting?.lease?.holder : undefined
+  const holder = state.role._tag === "Waiting" ? state.observation?.lease?.holder : undefined
   const ids = [state.node, leader, holder === undefined ? undefined : nodeOf(holder)]
   return {
     strategy: "lease",
@@ -60,7 +60,7 @@ const standing = (state: ContenderState, id: string, leader: string | undefined,
 
 /** Only whoever holds the lease, or held it last, is known of the others. */
 const standingOfHolder = (state: ContenderState, leads: boolean, nowMillis: number): Reason => {
-  const seen = inSeconds(nowMillis - (state.sighting?.sinceMillis ?? nowMillis))
+  const seen = inSeconds(nowMillis - (state.observation?.sinceMillis ?? nowMillis))
   return leads
     ? because("leads", `its lease was seen to change ${seen} ago`)
     : because("dead", `has not renewed its lease for ${seen}`)

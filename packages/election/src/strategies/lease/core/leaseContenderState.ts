@@ -102,7 +102,7 @@ export interface ContenderState {
   readonly holder: string
   readonly timing: ContenderTiming
   readonly role: ContenderRole
-  readonly sighting: Observation | undefined
+  readonly observation: Observation | undefined
   readonly death?: ProvenDeath | undefined
   /** Highest epoch seen; the next one taken lies above it, whatever became of the store. */
   readonly highestEpoch: number
@@ -232,9 +232,9 @@ export const knownLeader = (
   state: ContenderState,
   nowMillis: number
 ): { readonly holder: string; readonly epoch: number } | undefined => {
-  const { node, role, sighting } = state
+  const { node, role, observation } = state
   if (role._tag === "Holding") return isLeader(state, nowMillis) ? { holder: node, epoch: role.epoch } : undefined
-  const lease = sighting?.lease
+  const lease = observation?.lease
   if (lease?.holder === undefined || nowMillis >= expiresAtMillis(state)) return undefined
   // A lease under our own name and not held is an earlier run's: it must not start this run's work.
   const holder = nodeOf(lease.holder)
@@ -243,7 +243,7 @@ export const knownLeader = (
 
 /** `knownLeader`, but another node only once it was seen to take or renew the lease in this node's store. */
 export const confirmedLeader = (state: ContenderState, nowMillis: number): ReturnType<typeof knownLeader> =>
-  state.role._tag === "Holding" || state.sighting?.isConfirmed === true ? knownLeader(state, nowMillis) : undefined
+  state.role._tag === "Holding" || state.observation?.isConfirmed === true ? knownLeader(state, nowMillis) : undefined
 
 /** How long a holder that the store has forgotten may still lead, in ms; 0 when there is none. */
 export const overlapLeftMillis = ({ overlapUntilMillis = -Infinity }: ContenderState, nowMillis: number): number =>
@@ -254,10 +254,10 @@ export const overlapLeftMillis = ({ overlapUntilMillis = -Infinity }: ContenderS
  * so sooner, and so may a witness of the holder's death.
  */
 export const expiresAtMillis = (state: ContenderState): number => {
-  const { following, sighting, timing } = state
-  if (sighting?.lostUntilMillis !== undefined) return sighting.lostUntilMillis
-  if (sighting?.lease?.holder === undefined) return -Infinity
-  const { lease, sinceMillis } = sighting
+  const { following, observation, timing } = state
+  if (observation?.lostUntilMillis !== undefined) return observation.lostUntilMillis
+  if (observation?.lease?.holder === undefined) return -Infinity
+  const { lease, sinceMillis } = observation
   return Math.min(
     sinceMillis + lease.ttlMillis * (1 + timing.drift),
     earlyExpiryMillis(following, lease, sinceMillis, timing) ?? Infinity,

@@ -22,7 +22,7 @@ export const onGossipDue = (step: Step): void => {
 
 const isGossipTarget = ({ options, selfSlot, table }: SwimState, slot: number, nowMillis: number): boolean => {
   if (slot === selfSlot || recordAt(table, slot) === undefined) return false
-  const trouble = table.troubles.get(slot)
-  if (trouble === undefined || trouble.fact.kind === "suspect") return true
-  return trouble.fact.kind === "dead" && nowMillis - trouble.sinceMillis < options.gossipToTheDeadMillis
+  const problem = table.problems.get(slot)
+  if (problem === undefined || problem.fact.kind === "suspect") return true
+  return problem.fact.kind === "dead" && nowMillis - problem.sinceMillis < options.gossipToTheDeadMillis
 }

@@ -63,8 +63,8 @@ export const scheduleGossip = ({ nowMillis, state }: Step): void => {
 }
 
 const accusationOf = ({ table }: SwimState, id: string | undefined): MemberFact | undefined => {
-  if (id === undefined || table.troubles.size === 0) return undefined
+  if (id === undefined || table.problems.size === 0) return undefined
   const slot = slotOf(table, id)
-  const fact = slot === undefined ? undefined : table.troubles.get(slot)?.fact
+  const fact = slot === undefined ? undefined : table.problems.get(slot)?.fact
   return fact !== undefined && fact.kind !== "left" ? fact : undefined
 }

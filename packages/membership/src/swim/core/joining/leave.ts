@@ -62,7 +62,7 @@ export const onLeaveDue = (step: Step): void => {
 export const forceLeave = (step: Step, id: string): void => {
   const { self, table } = step.state
   const slot = slotOf(table, id)
-  const fact = slot === undefined ? undefined : table.troubles.get(slot)?.fact
+  const fact = slot === undefined ? undefined : table.problems.get(slot)?.fact
   if (slot === undefined || fact === undefined || (reportedAs(table, slot) ?? fact.kind) !== "dead") return
   const { generation, incarnation, instance } = fact
   merge(

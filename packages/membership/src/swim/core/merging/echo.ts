@@ -12,7 +12,7 @@ import { recordAt, slotOf } from "../table/memberTable.ts"
 export const echo = (step: Step, fact: MemberFact, whom: "both" | "subject", source: Source): void => {
   const { state } = step
   const slot = slotOf(state.table, fact.id)
-  const held = slot === undefined ? undefined : (state.table.troubles.get(slot)?.fact ?? state.table.records[slot])
+  const held = slot === undefined ? undefined : (state.table.problems.get(slot)?.fact ?? state.table.records[slot])
   if (slot === undefined || held === undefined || source.via === "self") return
   if (!allowed(state.dissemination.echoWindow, fact.id, 1, step.nowMillis)) {
     state.counters.echoesSuppressed += 1

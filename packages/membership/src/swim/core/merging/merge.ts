@@ -31,7 +31,7 @@ import {
   type MemberRecord,
   sameAttributes
 } from "../table/memberRecord.ts"
-import { putRecord, putTrouble, recordAt, reportedAs, slotOf, type Trouble } from "../table/memberTable.ts"
+import { putRecord, putProblem, recordAt, reportedAs, slotOf, type Problem } from "../table/memberTable.ts"
 import { boundTombstones } from "../table/tombstones.ts"
 import { echo } from "./echo.ts"
 import { type Row, rowFor, rows } from "./stateTable.ts"
@@ -53,9 +53,9 @@ const canRefute = (state: SwimState, id: string): boolean => {
 
 /** The running suspicion of exactly the accused incarnation. */
 const suspicionOf = ({ table }: SwimState, accusation: Accusation): Suspicion | undefined => {
-  const trouble = table.troubles.get(slotOf(table, accusation.id) ?? -1)
-  const isSame = trouble !== undefined && compareKeys(trouble.fact, { ...accusation, kind: "suspect" }) === 0
-  return isSame ? trouble.suspicion : undefined
+  const problem = table.problems.get(slotOf(table, accusation.id) ?? -1)
+  const isSame = problem !== undefined && compareKeys(problem.fact, { ...accusation, kind: "suspect" }) === 0
+  return isSame ? problem.suspicion : undefined
 }
 
 const weighVerdict = (step: Step, verdict: Accusation, source: Source): void => {
@@ -77,10 +77,10 @@ const weighVerdict = (step: Step, verdict: Accusation, source: Source): void => 
 const apply = (step: Step, fact: MemberFact, source: Source): void => {
   const { table } = step.state
   const slot = slotOf(table, fact.id)
-  const trouble = slot === undefined ? undefined : table.troubles.get(slot)
+  const problem = slot === undefined ? undefined : table.problems.get(slot)
   const record = slot === undefined ? undefined : table.records[slot]
-  const row = rowFor(record, trouble, fact, source.from === fact.id)
-  if (row === rows.isConfirmed) return confirm(step, fact, trouble?.suspicion, source)
+  const row = rowFor(record, problem, fact, source.from === fact.id)
+  if (row === rows.isConfirmed) return confirm(step, fact, problem?.suspicion, source)
   if (row === rows.nothingNew) return noteViolation(step.state, fact, record)
   if (isAccepted(step, fact, slot, row)) followRow(step, fact, row, source)
 }
@@ -127,8 +127,8 @@ const store = (step: Step, fact: MemberFact, row: Row, source: Source): void => 
   const known = slotOf(table, fact.id)
   const before = known === undefined ? undefined : reportedAs(table, known)
   const recordBefore = known === undefined ? undefined : table.records[known]
-  const slot = fact.kind === "alive" ? storeRecord(step, fact, row) : storeTrouble(step, fact, row, source)
-  const suspicion = table.troubles.get(slot)?.suspicion
+  const slot = fact.kind === "alive" ? storeRecord(step, fact, row) : storeProblem(step, fact, row, source)
+  const suspicion = table.problems.get(slot)?.suspicion
   if (suspicion !== undefined) due.verdicts = Math.min(due.verdicts, suspicion.deadlineMillis)
   const isUpdated =
     before !== undefined && fact.kind === "alive" && recordBefore !== undefined && !sameAttributes(fact, recordBefore)
@@ -156,7 +156,7 @@ const report = (
       id: news.fact.id,
       previous,
       current,
-      fact: change === "Suspected" ? (table.troubles.get(slot)?.fact ?? news.fact) : news.fact,
+      fact: change === "Suspected" ? (table.problems.get(slot)?.fact ?? news.fact) : news.fact,
       record: recordAt(table, slot),
       atMillis: step.nowMillis
     })
@@ -176,18 +176,18 @@ const standingAfter: Readonly<Partial<Record<ChangeName, MemberStanding>>> = {
 const storeRecord = (step: Step, record: MemberRecord, row: Row): number => {
   const { table } = step.state
   const slot = slotOf(table, record.id)
-  const trouble = slot === undefined || row.take === "alive" ? undefined : table.troubles.get(slot)
-  if (trouble === undefined || row.take === "record") return putRecord(table, record, trouble)
-  const suspicion = suspect(step, trouble.fact, table.present + 1)
-  return putRecord(table, record, { ...trouble, isRumour: false, lastReported: undefined, suspicion })
+  const problem = slot === undefined || row.take === "alive" ? undefined : table.problems.get(slot)
+  if (problem === undefined || row.take === "record") return putRecord(table, record, problem)
+  const suspicion = suspect(step, problem.fact, table.present + 1)
+  return putRecord(table, record, { ...problem, isRumour: false, lastReported: undefined, suspicion })
 }
 
-const storeTrouble = (step: Step, fact: Accusation | Departure, row: Row, source: Source): number => {
+const storeProblem = (step: Step, fact: Accusation | Departure, row: Row, source: Source): number => {
   const { nowMillis, state } = step
   const known = slotOf(state.table, fact.id)
   const standing = known === undefined ? undefined : reportedAs(state.table, known)
   const isRumour = row.take === "rumour" || (known !== undefined && standing === undefined)
-  return putTrouble(state.table, fact.id, (slot): Trouble => ({
+  return putProblem(state.table, fact.id, (slot): Problem => ({
     slot,
     fact,
     isRumour,

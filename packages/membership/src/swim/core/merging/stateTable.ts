@@ -8,19 +8,19 @@
 import type { ChangeName } from "../changes.ts"
 import { compareKeys, compareProcesses, type MemberKey } from "../table/memberKey.ts"
 import type { Accusation, Departure, MemberFact, MemberRecord } from "../table/memberRecord.ts"
-import type { Trouble } from "../table/memberTable.ts"
+import type { Problem } from "../table/memberTable.ts"
 
 /** What a row stores in the table. */
 type Take =
   /** Stores nothing. */
   | "nothing"
-  /** Stores the announcement, and removes the member's trouble. */
+  /** Stores the announcement, and removes the member's problem. */
   | "alive"
-  /** Stores the announcement, and keeps the member's trouble. */
+  /** Stores the announcement, and keeps the member's problem. */
   | "record"
-  /** Like `record`, but the trouble is no longer a rumour, so it is reported from now on. */
+  /** Like `record`, but the problem is no longer a rumour, so it is reported from now on. */
   | "reveal"
-  /** Stores the suspicion, death or departure as the member's trouble. */
+  /** Stores the suspicion, death or departure as the member's problem. */
   | "doubt"
   /** Like `doubt`, but as a rumour, which is not reported to the application. */
   | "rumour"
@@ -74,15 +74,15 @@ export const rows = {
 /** The row for a fact. `fromSubject` is true if the member that the fact is about has sent it. */
 export const rowFor = (
   record: MemberRecord | undefined,
-  trouble: Trouble | undefined,
+  problem: Problem | undefined,
   fact: MemberFact,
   fromSubject: boolean
 ): Row => {
-  const known = trouble?.fact ?? record
+  const known = problem?.fact ?? record
   if (known === undefined) return fact.kind === "alive" ? rows.joins : rows.rumour
-  if (fact.kind === "alive") return announced(known, trouble, { fact, record, fromSubject })
+  if (fact.kind === "alive") return announced(known, problem, { fact, record, fromSubject })
   if (known.kind === "left") return afterLeft(known, fact, fromSubject)
-  if (trouble?.isRumour === true) return aboutRumoured(known, trouble.lastReported, fact)
+  if (problem?.isRumour === true) return aboutRumoured(known, problem.lastReported, fact)
   if (fact.kind === "left") return compareProcesses(fact, known) < 0 ? rows.echoed : rows.leaves
   return accused(known, fact.kind, compareAccused(fact, known), compareProcesses(fact, known) > 0)
 }
@@ -108,7 +108,7 @@ const accused = (known: MemberKey, kind: Accusation["kind"], order: number, isNe
 /** The row for an announcement of a member that is in the table. */
 const announced = (
   known: MemberKey,
-  trouble: Trouble | undefined,
+  problem: Problem | undefined,
   news: {
     readonly fact: MemberRecord
     readonly record: MemberRecord | undefined
@@ -116,10 +116,10 @@ const announced = (
   }
 ): Row => {
   const { fact, record } = news
-  if (compareKeys(fact, known) > 0) return announcedNewer(known, trouble, fact, record)
-  if (trouble?.isRumour === true && known.kind === "suspect") {
+  if (compareKeys(fact, known) > 0) return announcedNewer(known, problem, fact, record)
+  if (problem?.isRumour === true && known.kind === "suspect") {
     if (!fills(fact, known, record)) return rows.echoedToSubject
-    if (trouble.lastReported !== "dead") return rows.joinRevealed
+    if (problem.lastReported !== "dead") return rows.joinRevealed
     return isReplaced(record, fact) ? rows.restartRevealed : rows.recoveryRevealed
   }
   return announcedAgain(known, news)
@@ -127,12 +127,12 @@ const announced = (
 
 const announcedNewer = (
   known: MemberKey,
-  trouble: Trouble | undefined,
+  problem: Problem | undefined,
   fact: MemberRecord,
   record: MemberRecord | undefined
 ): Row => {
-  if (trouble?.isRumour === true && trouble.lastReported === undefined) return rows.joins
-  if (known.kind === "left" || trouble?.lastReported === "left") return rows.rejoins
+  if (problem?.isRumour === true && problem.lastReported === undefined) return rows.joins
+  if (known.kind === "left" || problem?.lastReported === "left") return rows.rejoins
   if (isReplaced(record, fact)) return rows.restarts
   return known.kind === "alive" ? rows.announcesChange : rows.recovers
 }
@@ -166,7 +166,7 @@ const afterLeft = (known: MemberKey, fact: Accusation | Departure, fromSubject: 
  * The row for an accusation or departure, if the known process is only rumoured. If the member is reported as dead and
  * its next process dies or leaves too, that fact is no longer a rumour.
  */
-const aboutRumoured = (known: MemberKey, lastReported: Trouble["lastReported"], fact: Accusation | Departure): Row => {
+const aboutRumoured = (known: MemberKey, lastReported: Problem["lastReported"], fact: Accusation | Departure): Row => {
   if (compareKeys(fact, known) <= 0) {
     return compareAccused(fact, known) < 0 ? rows.echoed : rows.nothingNew
   }

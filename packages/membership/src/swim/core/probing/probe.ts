@@ -81,7 +81,7 @@ const startRound = (step: Step): void => {
   state.probing.round = {
     slot,
     record,
-    incarnation: table.troubles.get(slot)?.fact.incarnation ?? record.incarnation,
+    incarnation: table.problems.get(slot)?.fact.incarnation ?? record.incarnation,
     seq: nextSeq(state),
     startedAtMillis: nowMillis,
     deadlineMillis: due.probe,

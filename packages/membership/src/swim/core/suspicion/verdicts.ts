@@ -1,7 +1,7 @@
 /** Declares a member dead when its suspicion times out, at exactly the incarnation that was suspected. */
 import { merge } from "../merging/merge.ts"
 import type { Step } from "../swimState.ts"
-import type { Trouble } from "../table/memberTable.ts"
+import type { Problem } from "../table/memberTable.ts"
 
 /** Declares the members dead whose suspicion has timed out, and schedules the next verdict. */
 export const onVerdictsDue = (step: Step): void => {
@@ -11,19 +11,19 @@ export const onVerdictsDue = (step: Step): void => {
     state.due.verdicts = state.health.verdictsHeldUntilMillis
     return
   }
-  for (const trouble of state.table.suspicions) {
-    const { suspicion } = trouble
+  for (const problem of state.table.suspicions) {
+    const { suspicion } = problem
     if (suspicion === undefined) continue
     if (suspicion.deadlineMillis <= nowMillis && state.health.isolated && !suspicion.extended) {
       suspicion.extended = true
       suspicion.deadlineMillis = nowMillis + suspicion.minMillis
     }
-    if (suspicion.deadlineMillis <= nowMillis) condemn(step, trouble)
+    if (suspicion.deadlineMillis <= nowMillis) condemn(step, problem)
     else state.due.verdicts = Math.min(state.due.verdicts, suspicion.deadlineMillis)
   }
 }
 
-const condemn = (step: Step, { fact, suspicion }: Trouble): void => {
+const condemn = (step: Step, { fact, suspicion }: Problem): void => {
   if (fact.kind !== "suspect") return
   const by = step.state.self.id
   const evidence = { ...fact.evidence, confirmations: suspicion?.confirmedBy.length ?? 0 }

@@ -17,7 +17,7 @@ export const openSync = (step: Step, address: string, reason: Exchange["reason"]
   const isFull = reason === "join"
   const salt = Math.floor(random() * 2 ** 32)
   const { table } = state
-  const buckets = isFull ? [] : digestOf(table, salt, bucketCount(table.present + table.troubles.size - table.suspects))
+  const buckets = isFull ? [] : digestOf(table, salt, bucketCount(table.present + table.problems.size - table.suspects))
   const request = {
     _tag: "SyncRequest",
     sender: state.self,

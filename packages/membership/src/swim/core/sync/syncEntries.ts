@@ -19,16 +19,16 @@ export const digestOf = (table: MemberTable, salt: number, buckets: number): Arr
   for (const slot of heldSlots(table)) {
     const id = table.roster.ids[slot] ?? ""
     const bucket = bucketOf(id, buckets)
-    const key = table.troubles.get(slot)?.fact ?? table.records[slot]
+    const key = table.problems.get(slot)?.fact ?? table.records[slot]
     if (key !== undefined) sums[bucket] = ((sums[bucket] ?? 0) + hashKey(salt, id, key)) >>> 0
   }
   return sums
 }
 
-/** The slots for which the table has a record or a trouble. */
+/** The slots for which the table has a record or a problem. */
 export const heldSlots = function* (table: MemberTable): Generator<number> {
   for (const [slot, record] of table.records.entries()) if (record !== undefined) yield slot
-  for (const slot of table.troubles.keys()) if (table.records[slot] === undefined) yield slot
+  for (const slot of table.problems.keys()) if (table.records[slot] === undefined) yield slot
 }
 
 /**
@@ -36,11 +36,11 @@ export const heldSlots = function* (table: MemberTable): Generator<number> {
  * for it.
  */
 export const entryAt = ({ table }: SwimState, slot: number, nowMillis: number): SyncEntry => {
-  const trouble = table.troubles.get(slot)
+  const problem = table.problems.get(slot)
   return {
-    record: trouble === undefined || trouble.fact.kind === "suspect" ? recordAt(table, slot) : undefined,
-    doubt: trouble?.fact,
-    ageMillis: trouble === undefined ? 0 : Math.max(0, nowMillis - trouble.sinceMillis)
+    record: problem === undefined || problem.fact.kind === "suspect" ? recordAt(table, slot) : undefined,
+    doubt: problem?.fact,
+    ageMillis: problem === undefined ? 0 : Math.max(0, nowMillis - problem.sinceMillis)
   }
 }
 

@@ -56,11 +56,11 @@ export const explainDoubt = (
     }
   | undefined => {
   const slot = slotOf(table, id)
-  const trouble = slot === undefined ? undefined : table.troubles.get(slot)
-  if (trouble?.suspicion === undefined) return undefined
-  const { accuser, confirmationsMax, confirmedBy, deadlineMillis } = trouble.suspicion
+  const problem = slot === undefined ? undefined : table.problems.get(slot)
+  if (problem?.suspicion === undefined) return undefined
+  const { accuser, confirmationsMax, confirmedBy, deadlineMillis } = problem.suspicion
   return {
-    fact: trouble.fact,
+    fact: problem.fact,
     accuser,
     confirmedBy: [...confirmedBy],
     confirmationsMax,

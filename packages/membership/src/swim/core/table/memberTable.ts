@@ -14,7 +14,7 @@ import { mix } from "./mix.ts"
 import { holdSlot, releaseSlot, type Roster } from "./roster.ts"
 
 /** The suspicion, death or departure of a member. A member that is simply alive has only its record. */
-export interface Trouble {
+export interface Problem {
   readonly slot: number
   readonly fact: Accusation | Departure
   /** The fact is about a process that was never reported to the application, so the fact is not reported either. */
@@ -32,9 +32,9 @@ export interface MemberTable {
   /** By slot: the member's newest announcement. Tables in one process share these objects. */
   readonly records: Array<MemberRecord | undefined>
   /** By slot, oldest first. */
-  readonly troubles: Map<number, Trouble>
-  /** The troubles whose suspicion is running. */
-  readonly suspicions: Set<Trouble>
+  readonly problems: Map<number, Problem>
+  /** The problems whose suspicion is running. */
+  readonly suspicions: Set<Problem>
   /** Alive and suspect members, this node included: the n of all formulas. */
   present: number
   /** Suspect members among `present`. */
@@ -53,7 +53,7 @@ export interface MemberTable {
 export const makeMemberTable = (roster: Roster): MemberTable => ({
   roster,
   records: [],
-  troubles: new Map(),
+  problems: new Map(),
   suspicions: new Set(),
   present: 0,
   suspects: 0,
@@ -71,44 +71,44 @@ export const slotOf = (table: MemberTable, id: string): number | undefined => {
 
 /** The greatest key that the table has for a slot, even if it is a rumour. */
 export const keyAt = (table: MemberTable, slot: number): MemberKey | undefined =>
-  table.troubles.get(slot)?.fact ?? table.records[slot]
+  table.problems.get(slot)?.fact ?? table.records[slot]
 
 /** The standing that is reported to the application. Undefined for a member that is unknown or only rumoured. */
 export const reportedAs = (table: MemberTable, slot: number): MemberStanding | undefined => {
-  const trouble = table.troubles.get(slot)
-  return trouble === undefined ? table.records[slot]?.kind : troubleReportedAs(trouble)
+  const problem = table.problems.get(slot)
+  return problem === undefined ? table.records[slot]?.kind : problemReportedAs(problem)
 }
 
-/** The standing that is reported for a member with this trouble. */
-export const troubleReportedAs = ({ fact, isRumour, lastReported }: Trouble): MemberStanding | undefined =>
+/** The standing that is reported for a member with this problem. */
+export const problemReportedAs = ({ fact, isRumour, lastReported }: Problem): MemberStanding | undefined =>
   isRumour ? lastReported : fact.kind
 
 /** The announcement of the member's newest known process. Undefined until that announcement has arrived. */
 export const recordAt = (table: MemberTable, slot: number): MemberRecord | undefined => {
   const record = table.records[slot]
-  const trouble = table.troubles.get(slot)
-  return record === undefined || trouble === undefined || compareProcesses(record, trouble.fact) === 0
+  const problem = table.problems.get(slot)
+  return record === undefined || problem === undefined || compareProcesses(record, problem.fact) === 0
     ? record
     : undefined
 }
 
-/** Stores an announcement, and returns its slot. The member's trouble is replaced by `trouble`, or else removed. */
-export const putRecord = (table: MemberTable, record: MemberRecord, trouble?: Trouble): number => {
+/** Stores an announcement, and returns its slot. The member's problem is replaced by `problem`, or else removed. */
+export const putRecord = (table: MemberTable, record: MemberRecord, problem?: Problem): number => {
   const slot = slotOf(table, record.id) ?? holdSlot(table.roster, record.id)
   count(table, slot, -1)
   while (table.records.length <= slot) table.records.push(undefined)
   table.records[slot] = record
-  setTrouble(table, slot, trouble)
+  setProblem(table, slot, problem)
   count(table, slot, 1)
   return slot
 }
 
-/** Stores a member's trouble as the newest in the table, and returns its slot. */
-export const putTrouble = (table: MemberTable, id: string, make: (slot: number) => Trouble): number => {
+/** Stores a member's problem as the newest in the table, and returns its slot. */
+export const putProblem = (table: MemberTable, id: string, make: (slot: number) => Problem): number => {
   const slot = slotOf(table, id) ?? holdSlot(table.roster, id)
-  const trouble = make(slot)
+  const problem = make(slot)
   count(table, slot, -1)
-  setTrouble(table, slot, trouble)
+  setProblem(table, slot, problem)
   count(table, slot, 1)
   return slot
 }
@@ -116,7 +116,7 @@ export const putTrouble = (table: MemberTable, id: string, make: (slot: number) 
 /** Forgets a member. */
 export const forgetMember = (table: MemberTable, slot: number): void => {
   count(table, slot, -1)
-  setTrouble(table, slot, undefined)
+  setProblem(table, slot, undefined)
   if (slot < table.records.length) table.records[slot] = undefined
   releaseSlot(table.roster, slot)
 }
@@ -167,30 +167,30 @@ export const pickAlive = (
 }
 
 const isHeld = (table: MemberTable, slot: number): boolean =>
-  table.records[slot] !== undefined || table.troubles.has(slot)
+  table.records[slot] !== undefined || table.problems.has(slot)
 
-const setTrouble = (table: MemberTable, slot: number, trouble: Trouble | undefined): void => {
-  const before = table.troubles.get(slot)
+const setProblem = (table: MemberTable, slot: number, problem: Problem | undefined): void => {
+  const before = table.problems.get(slot)
   if (before !== undefined) {
-    table.troubles.delete(slot)
+    table.problems.delete(slot)
     table.suspicions.delete(before)
   }
-  if (trouble === undefined) return
-  table.troubles.set(slot, trouble)
-  if (trouble.suspicion !== undefined) table.suspicions.add(trouble)
+  if (problem === undefined) return
+  table.problems.set(slot, problem)
+  if (problem.suspicion !== undefined) table.suspicions.add(problem)
 }
 
 const count = (table: MemberTable, slot: number, by: 1 | -1): void => {
-  const trouble = table.troubles.get(slot)
+  const problem = table.problems.get(slot)
   const standing = reportedAs(table, slot)
   if (standing === "dead") table.dead += by
   else if (standing === "left") table.left += by
-  else if (standing === undefined) table.rumoured += trouble === undefined ? 0 : by
+  else if (standing === undefined) table.rumoured += problem === undefined ? 0 : by
   else {
     table.present += by
-    if (trouble !== undefined) table.suspects += by
+    if (problem !== undefined) table.suspects += by
     // XOR is its own inverse, so this both adds and removes a member.
-    table.viewHash ^= hashOf(table.records[slot], trouble?.fact)
+    table.viewHash ^= hashOf(table.records[slot], problem?.fact)
   }
 }
 

@@ -2,19 +2,19 @@
 import { sweepPeriodMillis } from "../schedule.ts"
 import { emit, type Step } from "../swimState.ts"
 import { isPresent } from "./memberKey.ts"
-import { forgetMember, recordAt, reportedAs, troubleReportedAs, type Trouble } from "./memberTable.ts"
+import { forgetMember, recordAt, reportedAs, problemReportedAs, type Problem } from "./memberTable.ts"
 
 /** Keeps the numbers of rumoured members and of tombstones within their limits. */
 export const boundTombstones = (step: Step): void => {
   const { counters, options, table } = step.state
   if (table.rumoured > options.ghostsMax) {
     counters.ghostsEvicted += 1
-    forgetOldest(step, (trouble) => troubleReportedAs(trouble) === undefined)
+    forgetOldest(step, (problem) => problemReportedAs(problem) === undefined)
   }
   if (table.dead + table.left > options.tombstonesMax) {
     counters.tombstonesEvicted += 1
-    forgetOldest(step, (trouble) => {
-      const standing = troubleReportedAs(trouble)
+    forgetOldest(step, (problem) => {
+      const standing = problemReportedAs(problem)
       return standing === "dead" || standing === "left"
     })
   }
@@ -24,11 +24,11 @@ export const boundTombstones = (step: Step): void => {
 export const sweep = (step: Step): void => {
   const { nowMillis, state } = step
   const { options, table } = state
-  for (const trouble of table.troubles.values()) {
-    const isFinal = trouble.isRumour || trouble.fact.kind !== "suspect"
-    if (isFinal && nowMillis - trouble.sinceMillis >= options.tombstoneTtlMillis) {
+  for (const problem of table.problems.values()) {
+    const isFinal = problem.isRumour || problem.fact.kind !== "suspect"
+    if (isFinal && nowMillis - problem.sinceMillis >= options.tombstoneTtlMillis) {
       state.counters.tombstonesExpired += 1
-      forget(step, trouble)
+      forget(step, problem)
     }
   }
   for (const slot of state.probing.streamOnly.keys()) {
@@ -37,13 +37,13 @@ export const sweep = (step: Step): void => {
   state.due.sweep = nowMillis + sweepPeriodMillis(state.options)
 }
 
-const forgetOldest = (step: Step, which: (trouble: Trouble) => boolean): void => {
-  for (const trouble of step.state.table.troubles.values()) {
-    if (which(trouble)) return forget(step, trouble)
+const forgetOldest = (step: Step, which: (problem: Problem) => boolean): void => {
+  for (const problem of step.state.table.problems.values()) {
+    if (which(problem)) return forget(step, problem)
   }
 }
 
-const forget = (step: Step, { fact, slot }: Trouble): void => {
+const forget = (step: Step, { fact, slot }: Problem): void => {
   const { table } = step.state
   const previous = reportedAs(table, slot)
   if (previous !== undefined) {

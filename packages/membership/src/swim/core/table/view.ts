@@ -3,7 +3,7 @@ import type { SwimState } from "../swimState.ts"
 import { heldSlots } from "../sync/syncEntries.ts"
 import type { MemberStanding } from "./memberKey.ts"
 import type { MemberFact, MemberRecord } from "./memberRecord.ts"
-import { recordAt, reportedAs, slotOf, type Trouble, troubleReportedAs } from "./memberTable.ts"
+import { recordAt, reportedAs, slotOf, type Problem, problemReportedAs } from "./memberTable.ts"
 
 /** A member as this node reports it to the application. */
 export interface MemberView {
@@ -26,12 +26,12 @@ export const memberViews = (state: Pick<SwimState, "table">): ReadonlyArray<Memb
   Array.from(heldSlots(state.table)).flatMap((slot) => viewAt(state, slot) ?? [])
 
 /** The members whose death this node has heard of without ever having known them. The application gets no event. */
-export const earlierDeaths = ({ table }: Pick<SwimState, "table">): ReadonlyArray<Trouble> =>
-  [...table.troubles.values()].filter((trouble) => trouble.fact.kind === "dead" && !troubleReportedAs(trouble))
+export const earlierDeaths = ({ table }: Pick<SwimState, "table">): ReadonlyArray<Problem> =>
+  [...table.problems.values()].filter((problem) => problem.fact.kind === "dead" && !problemReportedAs(problem))
 
 const viewAt = ({ table }: Pick<SwimState, "table">, slot: number): MemberView | undefined => {
   const standing = reportedAs(table, slot)
-  const fact = table.troubles.get(slot)?.fact ?? table.records[slot]
+  const fact = table.problems.get(slot)?.fact ?? table.records[slot]
   if (standing === undefined || fact === undefined) return undefined
   return { id: fact.id, standing, record: recordAt(table, slot), fact }
 }

@@ -13,8 +13,8 @@ const suspecting = () => {
 }
 
 const deadlineOf = (bench: Bench): number => {
-  const [trouble] = bench.state.table.suspicions
-  return trouble?.suspicion?.deadlineMillis ?? Number.NaN
+  const [problem] = bench.state.table.suspicions
+  return problem?.suspicion?.deadlineMillis ?? Number.NaN
 }
 
 /** Lets time pass without a step. */

@@ -15,8 +15,8 @@ const amongFive = (): Bench => {
 }
 
 const deadlineOf = (bench: Bench): number => {
-  const [trouble] = bench.state.table.suspicions
-  return trouble?.suspicion?.deadlineMillis ?? Number.NaN
+  const [problem] = bench.state.table.suspicions
+  return problem?.suspicion?.deadlineMillis ?? Number.NaN
 }
 
 describe("suspicion in the state table", () => {
@@ -79,8 +79,8 @@ describe("suspicion in the state table", () => {
       })
     sync(dead(4, "w"))
     assert.strictEqual(bench.view, "suspect 1/4 timer")
-    const [trouble] = bench.state.table.suspicions
-    assert.strictEqual(trouble?.suspicion?.accuser, "w")
+    const [problem] = bench.state.table.suspicions
+    assert.strictEqual(problem?.suspicion?.accuser, "w")
     const before = deadlineOf(bench)
     sync(suspect(4, "v"))
     assert.strictEqual(deadlineOf(bench), before)

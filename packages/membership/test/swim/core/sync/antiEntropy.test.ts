@@ -115,8 +115,8 @@ describe("push/pull", () => {
     b.nowMillis += tombstoneTtlMillis - 5000
     b.state.due.sweep = Infinity
     exchange(a, b)
-    const [trouble] = a.state.table.troubles.values()
-    assert.strictEqual(trouble?.sinceMillis, a.nowMillis - (tombstoneTtlMillis - 5000))
+    const [problem] = a.state.table.problems.values()
+    assert.strictEqual(problem?.sinceMillis, a.nowMillis - (tombstoneTtlMillis - 5000))
     const c = new Bench()
     b.nowMillis += 6000
     exchange(c, b)

@@ -14,9 +14,9 @@ import { confirmed } from "./hold.ts"
 
 /** The call that takes or releases the lease as it was last read, if one is due. */
 export const claimOn = (state: ContenderState, nowMillis: number): LeaseCall | undefined => {
-  const { highestEpoch, holder, sighting, standBackUntilMillis } = state
-  if (sighting === undefined || nowMillis < (sighting.lostUntilMillis ?? -Infinity)) return undefined
-  const { lease } = sighting
+  const { highestEpoch, holder, observation, standBackUntilMillis } = state
+  if (observation === undefined || nowMillis < (observation.lostUntilMillis ?? -Infinity)) return undefined
+  const { lease } = observation
   const isOurs = lease?.holder === holder
   const standsBack = nowMillis < standBackUntilMillis
   // Ours, and not held: a takeover or a release whose answer was lost. Its epoch is over, the lease is not.
@@ -34,7 +34,7 @@ export const claimOn = (state: ContenderState, nowMillis: number): LeaseCall | u
  * claimed it.
  */
 export const vacantSince = (state: ContenderState, nowMillis: number): number => {
-  const holder = state.sighting?.lease?.holder
+  const holder = state.observation?.lease?.holder
   if (holder === undefined) return nowMillis
   return holder === state.holder ? (state.vacantSinceMillis ?? nowMillis) : expiresAtMillis(state)
 }
@@ -49,7 +49,7 @@ export const taken = (
   { call, sentAtMillis }: PendingCall,
   event: Moment
 ): Step => {
-  const next = { ...state, highestEpoch: Math.max(state.highestEpoch, epoch), sighting: undefined }
+  const next = { ...state, highestEpoch: Math.max(state.highestEpoch, epoch), observation: undefined }
   const { overlapUntilMillis = -Infinity, vacantSinceMillis = sentAtMillis } = state
   const vacant: Holding = {
     _tag: "Holding",
@@ -68,7 +68,7 @@ export const taken = (
   if (isLeader(leading, event.nowMillis) && epoch > highestEpoch) return [leading, [{ _tag: "Lead", epoch }]]
   // From then on it takes over from itself, until the epochs have risen far enough.
   const isNews = epoch <= highestEpoch && call._tag === "TakeOver" && call.from?.holder !== state.holder
-  // The sighting stays, so that the low epoch does not count as another loss.
+  // The observation stays, so that the low epoch does not count as another loss.
   const retrying = epoch > highestEpoch ? next : state
   return [scheduleRetry(retrying, event), isNews ? [{ _tag: "WentBack", epoch, highestEpoch }] : nothing]
 }

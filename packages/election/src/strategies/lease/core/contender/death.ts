@@ -23,16 +23,16 @@ export interface ProvenDeath extends Pick<Death, "isBeforeStart" | "wasSettled">
 /** What the rule needs of a contender's state. */
 interface Knowledge {
   readonly death?: ProvenDeath | undefined
-  readonly sighting: { readonly lease: Lease | undefined; readonly lostUntilMillis?: number } | undefined
+  readonly observation: { readonly lease: Lease | undefined; readonly lostUntilMillis?: number } | undefined
   readonly highestEpoch: number
 }
 
 /** The death of the holder that was last read, if the lease may be ended for it. */
 export const usableDeath = (state: Knowledge): ProvenDeath | undefined => {
-  const { death, highestEpoch, sighting } = state
-  const lease = sighting?.lease
+  const { death, highestEpoch, observation } = state
+  const lease = observation?.lease
   if (death === undefined || lease?.holder !== death.holder) return undefined
   // A store that has lost a lease shows the last one that it knew, with a `seq` of 0.
-  const wentBack = sighting?.lostUntilMillis !== undefined || lease.epoch < highestEpoch || lease.seq === 0
+  const wentBack = observation?.lostUntilMillis !== undefined || lease.epoch < highestEpoch || lease.seq === 0
   return wentBack || !(death.wasSettled || death.isBeforeStart) ? undefined : death
 }

@@ -2,9 +2,9 @@
  * In failsafe mode, contenders follow the holder, so that it can go on leading while the store is down. `failsafe.ts`
  * has the timing.
  *
- * A contender asks only the holder in its last sighting, and only once it has seen that holder take or renew the lease.
- * Suppose that a leads in production, and b starts on a copy of that database. The copied record names a, but a never
- * writes to the copy. If the record were enough, b would follow a, and so join a cluster whose store it does not
+ * A contender asks only the holder in its last observation, and only once it has seen that holder take or renew the
+ * lease. Suppose that a leads in production, and b starts on a copy of that database. The copied record names a, but a
+ * never writes to the copy. If the record were enough, b would follow a, and so join a cluster whose store it does not
  * share.
  */
 import { coverUntil, givesCovers } from "../cover.ts"
@@ -22,11 +22,11 @@ import { nothing, type Step } from "./calls.ts"
 
 /** In failsafe mode, asks a holder that writes to this store to list this node. */
 export const follow = (state: ContenderState, nowMillis: number): Step => {
-  const { asked, following, holder: follower, sighting, timing } = state
-  if (timing.outageMillis === undefined || sighting?.isConfirmed !== true) return [state, nothing]
-  const { epoch = 0, holder = follower } = sighting.lease ?? {}
+  const { asked, following, holder: follower, observation, timing } = state
+  if (timing.outageMillis === undefined || observation?.isConfirmed !== true) return [state, nothing]
+  const { epoch = 0, holder = follower } = observation.lease ?? {}
   if (holder === follower || (asked?.epoch === epoch && nowMillis < asked.againAtMillis)) return [state, nothing]
-  const reply = isSameTerm(following?.reply, sighting.lease) ? following?.reply : undefined
+  const reply = isSameTerm(following?.reply, observation.lease) ? following?.reply : undefined
   const request = {
     holder,
     epoch,
@@ -69,7 +69,7 @@ export const followed = (state: ContenderState, request: FollowRequest, nowMilli
 
 /** Records the leader's reply to our request to follow it. */
 export const replied = (state: ContenderState, reply: FollowReply, nowMillis: number): ContenderState => {
-  if (!isSameTerm(reply, state.sighting?.lease)) return state
+  if (!isSameTerm(reply, state.observation?.lease)) return state
   const following = takeReply(state.following, reply, nowMillis, state.timing)
   const next = { ...state, following }
   return following.reply.covers === true ? coverUntil(next, following.listedUntilMillis) : next

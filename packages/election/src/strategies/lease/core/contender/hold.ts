@@ -52,7 +52,7 @@ export const lose = (
     role: { _tag: "Waiting" },
     vacantSinceMillis: Math.min(nowMillis, validUntilMillis),
     pending: undefined,
-    sighting: undefined,
+    observation: undefined,
     pollAtMillis: nowMillis
   },
   [{ _tag: "Lost", epoch, reason }]
