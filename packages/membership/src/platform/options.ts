@@ -4,10 +4,9 @@
  */
 import { Duration, Effect, Option, Predicate, Schema, SchemaAST, SchemaGetter, SchemaIssue } from "effect"
 
-import { unknownAmong } from "./core/unknownAmong.ts"
+import { unknownAmong, type UnknownOption } from "./core/unknownAmong.ts"
 import { problemOf, wrongOption } from "./optionProblem.ts"
 import { readTime, type TimeInput } from "./readTime.ts"
-import { unknownIn } from "./unknownOptions.ts"
 
 export { unknownAmong, type UnknownOption } from "./core/unknownAmong.ts"
 export { wrongOption } from "./optionProblem.ts"
@@ -174,3 +173,28 @@ export const checkPort = (of: string, port: number | string | undefined): Effect
           detail: wrongOption({ port }, "port", "must be a whole number from 0 to 65535").issue
         })
       )
+
+/** The first option that neither the schema nor `others` has, also in nested groups such as `tls`. */
+const unknownIn = (
+  ast: SchemaAST.AST,
+  input: unknown,
+  others: ReadonlyArray<string> = [],
+  path = ""
+): UnknownOption | undefined => {
+  const forms = SchemaAST.isUnion(ast) ? ast.types : [ast]
+  const [item] = forms.find(SchemaAST.isArrays)?.rest ?? []
+  if (item !== undefined && Array.isArray(input))
+    return input.map((entry, index) => unknownIn(item, entry, [], `${path}[${index}]`)).find(Predicate.isNotUndefined)
+  const groups = forms.filter(SchemaAST.isObjects)
+  const isOpen = groups.length === 0 || groups.some(({ indexSignatures }) => indexSignatures.length > 0)
+  // A `Redacted` or a pool may stand where a group could.
+  if (isOpen || forms.some(SchemaAST.isDeclaration) || !Predicate.isObject(input)) return undefined
+  const fields = groups.flatMap(({ propertySignatures }) => propertySignatures)
+  const prefix = path === "" ? "" : `${path}.`
+  return (
+    unknownAmong([...new Set(fields.map(({ name }) => String(name))), ...others], input, prefix) ??
+    fields
+      .map(({ name, type }) => unknownIn(type, input[name], [], prefix + String(name)))
+      .find(Predicate.isNotUndefined)
+  )
+}

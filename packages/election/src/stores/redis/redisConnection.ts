@@ -2,15 +2,15 @@
  * One connection to a Redis or Valkey server. Internal: the lease store and the drivers of `@coterie/node-agent` share
  * it.
  */
-import { isIP } from "node:net"
-import type { ConnectionOptions } from "node:tls"
+import { connect, isIP, type Socket } from "node:net"
+import { connect as connectSecurely, type ConnectionOptions } from "node:tls"
 
+import { lookup } from "@coterie/membership/internal/sharedLookup"
 import { Effect, Struct } from "effect"
-import type { Redis } from "ioredis"
+import type { Redis, RedisOptions } from "ioredis"
 
 import { expectName } from "../../engines/expectName.ts"
 import { describeRedisError } from "./describeRedisError.ts"
-import { namedConnector } from "./namedConnector.ts"
 
 export { EngineTls } from "../../engines/optionFields.ts"
 
@@ -116,3 +116,29 @@ const defaults = {
   retryStrategy: null,
   disconnectTimeout: 0
 } as const
+
+type Connector = NonNullable<RedisOptions["Connector"]>
+
+/** Connects `ioredis` to a host name through the shared lookup, for which it has no option. */
+const namedConnector = (
+  server: { readonly host: string; readonly port: number },
+  tls: ConnectionOptions | undefined
+): Connector => {
+  class Named {
+    #socket: Socket | undefined
+    check(): boolean {
+      return true
+    }
+    async connect(): Promise<Socket> {
+      const options = { ...server, lookup }
+      this.#socket = tls ? connectSecurely({ ...options, servername: server.host, ...tls }) : connect(options)
+      // `ioredis` listens a moment later, and reports the error then.
+      return this.#socket.once("error", (firstError) => Object.assign(this, { firstError }))
+    }
+    disconnect(): void {
+      this.#socket?.end().destroy()
+    }
+  }
+  // oxlint-disable-next-line typescript/no-unsafe-type-assertion -- the type has private members, and `ioredis` is optional, so its class cannot be extended
+  return Named as unknown as Connector
+}

@@ -5,13 +5,11 @@
  * other, and the first to close deletes the write-ahead log that the other still uses (sqlite.org, "How To Corrupt An
  * SQLite Database File", section 2.2).
  */
-import { existsSync, readFileSync, realpathSync, type Stats, statSync } from "node:fs"
+import { existsSync, fstatSync, readdirSync, readFileSync, realpathSync, type Stats, statSync } from "node:fs"
 import { performance } from "node:perf_hooks"
 import process from "node:process"
 import { DatabaseSync } from "node:sqlite"
 import { pathToFileURL } from "node:url"
-
-import { descriptors, fileAt, isSame, timesOpen } from "./openFiles.ts"
 
 /** An open SQLite file. */
 export interface SqliteFile {
@@ -179,5 +177,35 @@ const usesSqlite = (addon: string): boolean => {
   } catch {
     // A deploy has removed the file, so only its name is left to judge by.
     return /sql/i.test(addon)
+  }
+}
+
+/** Undefined if there is no such file. */
+const fileAt = (path: string): Stats | undefined => statSync(path, { throwIfNoEntry: false })
+
+const isSame = (one: Stats, other: Stats | undefined): boolean => one.ino === other?.ino && one.dev === other.dev
+
+/**
+ * How many of the descriptors refer to this file. It does not open the file, because closing a descriptor drops all
+ * locks of the process on that file.
+ */
+const timesOpen = (file: Stats | undefined, among = descriptors()): number =>
+  file === undefined ? 0 : among.filter((descriptor) => isSame(file, openFile(descriptor))).length
+
+/** This process's open descriptors. None on Windows, where a lock belongs to a descriptor, so the copies see each other. */
+const descriptors = (): ReadonlyArray<string> => {
+  try {
+    return readdirSync("/dev/fd")
+  } catch {
+    return []
+  }
+}
+
+/** Undefined for a descriptor that was closed meanwhile. */
+const openFile = (descriptor: string): Stats | undefined => {
+  try {
+    return fstatSync(Number(descriptor))
+  } catch {
+    return undefined
   }
 }

@@ -8,7 +8,7 @@
  *
  * The wall clock is only a floor for epochs, so that they rise also after a restore.
  */
-import { Membership } from "@coterie/membership"
+import { Membership, monotonicMillis } from "@coterie/membership"
 import { checkOptions } from "@coterie/membership/internal/options"
 import { Clock, Duration, Effect, Layer, Option, Random, Scope } from "effect"
 
@@ -36,7 +36,6 @@ import { type LeaseReporter, makeLeaseElectionNode } from "./leaseElectionNode.t
 import { failOverOf, LeaseElectionOptions, type LeaseElectionOptionsInput, timingOf } from "./LeaseElectionOptions.ts"
 import { describeWait } from "./reportWait.ts"
 import { storedCounts } from "./storedCounts.ts"
-import { withStandAside } from "./withStandAside.ts"
 
 /** Elects the holder of a lease in a `LeaseStore`. The term is a fencing token. */
 export const LeaseElection = {
@@ -188,3 +187,27 @@ const vacancyMillis = ({ role }: ContenderState): number => (role._tag === "Hold
 
 /** Identifies this run of the node. It has 53 random bits, so that two runs never share a name. */
 const randomRun = Effect.map(Random.nextInt, (bits) => Math.abs(bits).toString(36))
+
+/**
+ * The store for a contender that can stand aside. It then leaves a free lease to the others for a quarter of `lease`,
+ * in which each reads it several times.
+ */
+const withStandAside = (
+  store: LeaseStore["Service"],
+  lease: Duration.Duration
+): {
+  readonly store: LeaseStore["Service"]
+  readonly standAside: (aside: boolean) => Effect.Effect<void>
+} => {
+  let isAside = false
+  let free: { readonly epoch: number; readonly sinceMillis: number } | undefined
+  const takeOver: LeaseStore["Service"]["takeOver"] = Effect.fnUntraced(function* (name, claim) {
+    if (isAside) {
+      const nowMillis = yield* monotonicMillis
+      if (free?.epoch !== (claim.from?.epoch ?? 0)) free = { epoch: claim.from?.epoch ?? 0, sinceMillis: nowMillis }
+      if (nowMillis - free.sinceMillis < Duration.toMillis(lease) / 4) return undefined
+    }
+    return yield* store.takeOver(name, claim)
+  })
+  return { store: { ...store, takeOver }, standAside: (aside) => Effect.sync(() => void (isAside = aside)) }
+}
