@@ -102,7 +102,7 @@ export const ReplicaCopy = Schema.Struct({
   follows: Schema.optional(Schema.String),
   /** A follower that has failed a linearizable read while a majority of the voters served one. */
   failsReads: Schema.optional(Schema.Boolean),
-  /** The replica through which it gets the leader's writes. Such a copy does not count towards `copiesMin`. */
+  /** The replica through which it gets the leader's writes. Such a replica does not count towards `copiesMin`. */
   source: Schema.optional(Schema.String),
   /** If the engine chooses the next leader, it prefers the lowest rank. Absent for a replica that it would never choose. */
   rank: Schema.optional(Schema.Finite),
@@ -156,8 +156,8 @@ export const ReplicaGroup = Schema.Struct({
   /** Unique within its kind. */
   name: Schema.String,
   /**
-   * - `quorum`: it works while a majority of the copies that can lead is up.
-   * - `promotion`: it works while its leader is up, or a current copy that can lead takes over.
+   * - `quorum`: it works while a majority of the replicas that can lead is up.
+   * - `promotion`: it works while its leader is up, or a current replica that can lead takes over.
    * - `vote`: as `quorum`, but it has neither data nor a leader, like the vote of a Valkey Cluster's primaries.
    */
   rule: Schema.Literals(["quorum", "promotion", "vote"]),
@@ -181,17 +181,17 @@ export const ReplicaGroup = Schema.Struct({
   votesMin: Schema.optional(Schema.Finite),
   /** With `vote`: only a failover needs it, so its loss is not an outage. */
   isForFailOver: Schema.optional(Schema.Boolean),
-  /** With `promotion`: it takes writes only while this many copies take part, the leader's included. Default 1. */
+  /** With `promotion`: it takes writes only while this many replicas take part, the leader's included. Default 1. */
   copiesMin: Schema.optional(Schema.Finite),
   /** It has no leader that serves, and the engine is about to choose one by itself. */
   isFailingOver: Schema.optional(Schema.Boolean),
   /** With `isFailingOver`: the longest time that this takes, from the loss of the leader. Default 30 s. */
   failOverMillis: Schema.optional(Schema.Finite),
-  /** All its copies live only in memory, like a stream with memory storage. */
+  /** All its replicas live only in memory, like a stream with memory storage. */
   isVolatile: Schema.optional(Schema.Boolean),
   /** The remedy while it has no quorum. */
   recovery: Schema.optional(Schema.String),
-  /** The members that could hold a copy that can lead. Default: those that hold a copy now. */
+  /** The members that could hold a replica that can lead. Default: those that hold a replica now. */
   candidates: Schema.optional(Schema.Array(Schema.String))
 })
 /** Data, or a vote, that members hold together. */

@@ -131,7 +131,7 @@ export const makeEngineHttp = (options: EngineHttpOptions): Effect.Effect<Engine
       const { headers, method, passwords = [], path } = question
       yield* Metric.update(Metric.withAttributes(requests, { method, path }), 1)
       options.onRequest?.(method, path, origin)
-      const answer = yield* Effect.mapError(line.exchange(question), (failure) => silenceOf(failure, origin))
+      const answer = yield* Effect.mapError(line.exchange(question), (failure) => errorOf(failure, origin))
       if (answer.status === 200) return answer
       return { ...answer, body: hidePasswords(answer.body, [...passwordsIn(headers), ...passwords]) }
     })
@@ -146,7 +146,7 @@ export const makeEngineHttp = (options: EngineHttpOptions): Effect.Effect<Engine
           return !isUrgent && isPaced() ? Effect.andThen(nextTurn, asked) : asked
         }).pipe(within(question.timeout)),
       time: (node, question) =>
-        withLine(node, "time", (line) => line.turn.withPermits(1)(timeOne(send(line, node, question)))).pipe(
+        withLine(node, "time", (line) => line.mutex.withPermits(1)(timeOne(send(line, node, question)))).pipe(
           within(question.timeout)
         )
     }
@@ -199,7 +199,7 @@ type LineAnswer = HttpAnswer & { readonly wasConnected: boolean }
 
 interface Line {
   readonly exchange: (question: HttpQuestion) => Effect.Effect<LineAnswer, HttpFailure>
-  readonly turn: Semaphore.Semaphore
+  readonly mutex: Semaphore.Semaphore
 }
 
 const openLine = Effect.fnUntraced(function* (
@@ -217,7 +217,7 @@ const openLine = Effect.fnUntraced(function* (
   })
   const overGrpc = yield* makeGrpcChannel(key.origin, tls)
   return {
-    turn: Semaphore.makeUnsafe(1),
+    mutex: Semaphore.makeUnsafe(1),
     exchange: ({ body, headers, method, isRead = method === "GET", path, query }) => {
       const request = { path: query === undefined ? path : `${path}?${query}`, headers }
       return typeof body === "object"
@@ -241,5 +241,5 @@ const timeOne = Effect.fnUntraced(function* (send: Effect.Effect<LineAnswer, Sil
   return first[1].wasConnected ? first : yield* Effect.timed(send)
 })
 
-const silenceOf = ({ detail, kind }: HttpFailure, origin: string): Silence =>
+const errorOf = ({ detail, kind }: HttpFailure, origin: string): Silence =>
   new (kind === "unreachable" ? Unavailable : ProtocolViolation)({ detail: `${origin}: ${detail}` })

@@ -223,15 +223,15 @@ const locate = (node: Node, operation: ConsensusError["operation"], name: string
     if (group === undefined || !replicasOf(group).includes(node.self)) {
       return failWith(operation, name, new UnknownGroup({ known: ownGroups(node).map((own) => own.name) }))
     }
-    const silence = silenceOf(node, node.self)
-    return silence === undefined ? Effect.succeed(group) : failWith(operation, name, silence)
+    const failure = whyUnreachable(node, node.self)
+    return failure === undefined ? Effect.succeed(group) : failWith(operation, name, failure)
   })
 
 const reachabilityOf = (node: Node, group: Group): ReadonlyMap<string, ReplicaReachability> =>
   new Map(
     replicasOf(group).map((replica) => {
-      const silence = silenceOf(node, replica)
-      return [replica, { reachable: silence === undefined, detail: silence?.message }]
+      const failure = whyUnreachable(node, replica)
+      return [replica, { reachable: failure === undefined, detail: failure?.message }]
     })
   )
 
@@ -239,8 +239,8 @@ const rttRowsOf = (world: World, group: Group): RttRows => {
   const row = (from: string) =>
     replicasOf(group).flatMap((to) => {
       const rtt = linkRtt({ world, self: from }, to)
-      const isSilent = to === from || rtt === undefined || silenceOf({ world, self: from }, to) !== undefined
-      return isSilent ? [] : [[to, rtt] as const]
+      const isUnreachable = to === from || rtt === undefined || whyUnreachable({ world, self: from }, to) !== undefined
+      return isUnreachable ? [] : [[to, rtt] as const]
     })
   const up = replicasOf(group).filter((replica) => !world.down.has(replica))
   return new Map(up.map((replica) => [replica, new Map(row(replica))]))
@@ -251,8 +251,8 @@ const probe = Effect.fn("InMemoryGroups.probe")(function* (node: Node, name: str
   if (!replicasOf(group).includes(replica)) {
     return yield* failWith("probe", name, new UnknownTarget({ target: replica }))
   }
-  const silence = silenceOf(node, replica)
-  if (silence !== undefined) return yield* failWith("probe", name, silence)
+  const failure = whyUnreachable(node, replica)
+  if (failure !== undefined) return yield* failWith("probe", name, failure)
   return replica === node.self ? Duration.zero : (linkRtt(node, replica) ?? Duration.infinity)
 })
 
@@ -268,9 +268,9 @@ const transfer = Effect.fn("InMemoryGroups.transfer")(function* (
   if (node.world.untargeted) {
     return yield* failWith("transfer", name, new Unsupported({ detail: "this engine picks any voter" }))
   }
-  const silence = silenceOf(node, target)
-  if (silence !== undefined) {
-    return yield* failWith("transfer", name, new NotEligible({ target, detail: silence.message }))
+  const failure = whyUnreachable(node, target)
+  if (failure !== undefined) {
+    return yield* failWith("transfer", name, new NotEligible({ target, detail: failure.message }))
   }
   yield* move(node, group, { operation: "transfer", next: target })
   return judgeTransfer(before, target, statusOf(group, node.self)) ?? judgeAtDeadline(before, group)
@@ -284,7 +284,9 @@ const stepDown = (node: Node): StepDown =>
     if (refusal !== undefined) return yield* failWith("stepDown", name, refusedTransfer(refusal))
     const ids = group.voters.toSorted()
     const after = ids.indexOf(node.self) + 1
-    const next = [...ids.slice(after), ...ids.slice(0, after - 1)].find((voter) => silenceOf(node, voter) === undefined)
+    const next = [...ids.slice(after), ...ids.slice(0, after - 1)].find(
+      (voter) => whyUnreachable(node, voter) === undefined
+    )
     if (next === undefined) {
       return yield* failWith("stepDown", name, new Unavailable({ detail: "no other voter answers" }))
     }
@@ -350,7 +352,7 @@ const linkRtt = ({ world, self }: Node, to: string): Duration.Duration | undefin
 }
 
 /** Why `replica` does not answer the node, or undefined when it does. A deadline that would pass is taken as passed. */
-const silenceOf = (node: Node, replica: string): TimedOut | Unavailable | undefined => {
+const whyUnreachable = (node: Node, replica: string): TimedOut | Unavailable | undefined => {
   const down = node.world.down.get(replica)
   if (down === "dead") return new Unavailable({ detail: `${replica} refuses connections` })
   const linked = replica === node.self || linkRtt(node, replica) !== undefined

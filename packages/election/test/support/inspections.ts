@@ -58,7 +58,7 @@ export const recorded = (name: string): ReadonlyArray<string> =>
 export type Changes<State> = Readonly<Record<string, SilenceCause | ((state: State, look: "first" | "last") => State)>>
 
 /**
- * The survey of a cluster whose members were asked twice, unless a change gives the same answer for both looks. The
+ * The survey of a cluster whose members were asked twice, unless a change gives the same answer for both polls. The
  * first member is the local one.
  */
 export const surveyOf = <State extends NodeState>(
@@ -90,7 +90,7 @@ export const surveyOf = <State extends NodeState>(
   }
 }
 
-/** The same answer at both looks stands for a member that was asked once. */
+/** The same answer at both polls stands for a member that was asked once. */
 export const once = <State>(change: (state: State) => State) => {
   let answer: State | undefined
   return (state: State) => (answer ??= change(state))

@@ -48,7 +48,7 @@ const refuseForeign = (
 }
 
 /**
- * Reads a handover's outcome from a status taken after it was sent; undefined means too early to tell, look again. A
+ * Reads a handover's outcome from a status taken after it was sent; undefined means too early to tell, so poll again. A
  * step-down has no target. The old leader in the old term may still be about to step down; in a newer term it has won
  * the election that the handover caused.
  */
@@ -66,7 +66,7 @@ export const judgeTransfer = (
   return term === undefined ? undefined : { _tag: "Unchanged", leader }
 }
 
-/** The outcome when the time to look is over: `last` is the last status read, undefined when none could be. */
+/** The outcome when polling has timed out: `last` is the last status read, undefined when none could be. */
 export const judgeAtDeadline = (before: GroupStatus, last: Pick<GroupStatus, "leader"> | undefined): TransferOutcome =>
   last?.leader !== undefined && last.leader === before.leader
     ? { _tag: "Unchanged", leader: last.leader }

@@ -76,7 +76,7 @@ export const makeEtcdClient = <Route extends string = EtcdRoute>(
         .pipe(Effect.flatMap(bodyOf(path)), Effect.flatMap(decodeToken))
     const standIns = others().filter((origin) => origin !== local)
     if (standIns.length === 0) return at(local)
-    // One member's silence must not be blamed on another, so only a token or a refusal ends the race.
+    // One member's failure to respond must not be blamed on another, so only a token or a refusal ends the race.
     const answered = (origin: string) => Effect.catchIf(at(origin), isTransient, () => Effect.never)
     return Effect.raceAllFirst([
       answered(local),
@@ -140,7 +140,7 @@ const rememberingRefusal = (authenticate: Authenticate): Authenticate => {
  * so a refused one is renewed once and the call, which then did nothing, is made again.
  */
 const makeSession = (authenticate: Authenticate): WithToken => {
-  const turn = Semaphore.makeUnsafe(1)
+  const mutex = Semaphore.makeUnsafe(1)
   let current: string | undefined
   const renew = (refused: string | undefined) =>
     Effect.suspend(() =>
@@ -153,7 +153,7 @@ const makeSession = (authenticate: Authenticate): WithToken => {
             ),
             Effect.tap((token) => Effect.sync(() => (current = token)))
           )
-    ).pipe(turn.withPermits(1))
+    ).pipe(mutex.withPermits(1))
   const token = Effect.suspend(() => (current === undefined ? renew(undefined) : Effect.succeed(current)))
   return (timeout, call) =>
     Effect.flatMap(token, (used) =>

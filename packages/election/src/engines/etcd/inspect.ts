@@ -1,6 +1,6 @@
 /**
  * Asks etcd members for their status, their list of members, their metrics, and a linearizable read that returns no
- * key. A member that is silent or has no leader is also asked for its cluster id at its peer port.
+ * key. A member that is unreachable or has no leader is also asked for its cluster id at its peer port.
  */
 import { Duration, Effect, Fiber, Option, Record, Result, Schema } from "effect"
 
@@ -19,7 +19,7 @@ import { makeSurveyCluster } from "../raft/surveyCluster.ts"
 import { etcdRangeCall } from "../reads/core/etcdReads.ts"
 import type { Reason } from "../transferLeadership.ts"
 import { askFlags, askHashes, hashCall } from "./askData.ts"
-import { explainsSilence, hasSlowDisk, hasStalled } from "./core/etcdMetrics.ts"
+import { explainsNoResponse, hasSlowDisk, hasStalled } from "./core/etcdMetrics.ts"
 import { lacksVote, type LinearizableRead, listedOf, stateOf, withoutStatus } from "./core/EtcdState.ts"
 import { isUnsureOfEtcd } from "./core/judgeEtcd.ts"
 import { etcdEngine } from "./diagnosis.ts"
@@ -84,7 +84,7 @@ const makeSurvey = (
       ),
     guess: auth === undefined ? originsAtPeerHosts : undefined,
     isUnsure: isUnsureOfEtcd,
-    looksAgainAtOnce: true
+    pollsAgainAtOnce: true
   })
   return (options) =>
     Effect.map(surveyCluster(options), (survey) => {
@@ -131,10 +131,10 @@ const ask = Effect.fnUntraced(function* (cluster: Cluster, origin: string, timeo
     // It may have been promoted between the two answers.
     return stateOf(status.success, { ...parts, metrics: yield* metricsAgain(cluster, origin, timeout) }, read)
   }
-  // A request may have timed out waiting for a token. Metrics need none, so they show whether this member is the silent one.
+  // A request may have timed out waiting for a token. Metrics need none, so they show whether this member is the unreachable one.
   if (status.failure._tag !== "TimedOut") return yield* status.failure
   if (Result.isFailure(metrics) && silenceOf(metrics.failure).cause !== "unknown") return yield* metrics.failure
-  if (parts.metrics === undefined || !explainsSilence(parts.metrics)) return yield* status.failure
+  if (parts.metrics === undefined || !explainsNoResponse(parts.metrics)) return yield* status.failure
   if (isOnlySource && parts.members.length === 0) return yield* noLogin
   return withoutStatus(yield* withLaterStalls(parts.metrics, metricsAgain(cluster, origin, timeout)), parts.members)
 })

@@ -208,7 +208,7 @@ const addressOf = (url = ""): string => url.replace(/^\w+:\/\//, "").replace(/\/
 const urlOf = (listed: ReadonlyArray<EtcdMember>, kind: "clientUrls" | "peerUrls", address: string): string =>
   `${listed.some((member) => member[kind][0]?.startsWith("https:") === true) ? "https" : "http"}://${address}`
 
-/** Undefined when the member is silent, or another one answers at its address. */
+/** Undefined when the member is unreachable, or another one answers at its address. */
 const probe = (cluster: Cluster, origin: string, id: string, committed: number) =>
   untilCaughtUp(readStatus(cluster, origin, cluster.options.probeTimeout), ({ applied }) => applied >= committed).pipe(
     Effect.map((status) => (status.id === id ? status : undefined)),

@@ -56,7 +56,10 @@ export const askPeerPort = Effect.fnUntraced(
     Effect.timeoutOrElse(asking, { duration: timeout, orElse: () => Effect.undefined })
 )
 
-/** The same for a member. If it is silent at both ports, bare connections tell a firewall from a process that hangs. */
+/**
+ * The same for a member. If it is unreachable at both ports, bare connections tell a firewall from a process that
+ * hangs.
+ */
 export const askPeerPortOf = Effect.fnUntraced(function* (
   caller: Caller,
   { answers, origin, peerOrigin }: MemberView<EtcdState>,

@@ -1,6 +1,6 @@
 /**
- * What the drivers of `GroupMembers` share: errors, the time that members have been silent, and the wait for a member
- * to catch up.
+ * What the drivers of `GroupMembers` share: errors, the time that members have been unreachable, and the wait for a
+ * member to catch up.
  */
 import { monotonicMillis } from "@coterie/membership"
 import { Effect, Schedule } from "effect"
@@ -37,7 +37,7 @@ const gapMillisMax = 30_000
 
 /** Builds `GroupMembers` from a driver that observes groups. */
 export const membersOver = ({ engine, list, localFlags, observe }: MembersDriver): GroupMembers["Service"] => {
-  const silences = new Map<string, { readonly atMillis: number; readonly since: ReadonlyMap<string, number> }>()
+  const outages = new Map<string, { readonly atMillis: number; readonly since: ReadonlyMap<string, number> }>()
   const read = Effect.fnUntraced(function* (group: string) {
     const { confirmedBy, members, reading, ...actions } = yield* observe(group)
     const voters = members.filter(({ isVoter }) => isVoter)
@@ -47,15 +47,15 @@ export const membersOver = ({ engine, list, localFlags, observe }: MembersDriver
         detail: `only ${confirming} of ${voters.length} voters confirm the leader`
       })
     const atMillis = yield* monotonicMillis
-    const last = silences.get(group)
+    const last = outages.get(group)
     const known = last !== undefined && atMillis - last.atMillis <= gapMillisMax ? last.since : undefined
     const since = new Map(members.filter(({ answers }) => !answers).map(({ id }) => [id, known?.get(id) ?? atMillis]))
-    silences.set(group, { atMillis, since })
-    const withSilence = (member: ObservedMember) => ({
+    outages.set(group, { atMillis, since })
+    const withDowntime = (member: ObservedMember) => ({
       ...member,
       silentMillis: Math.floor(atMillis - (since.get(member.id) ?? atMillis))
     })
-    const timed = members.toSorted((one, other) => (one.name < other.name ? -1 : 1)).map(withSilence)
+    const timed = members.toSorted((one, other) => (one.name < other.name ? -1 : 1)).map(withDowntime)
     return { ...actions, reading: { ...reading, group, members: timed } }
   })
   return {

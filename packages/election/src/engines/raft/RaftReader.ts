@@ -40,8 +40,8 @@ export interface RaftReader<State extends NodeState, Data = unknown> {
   ) => Effect.Effect<ReadonlyArray<WatchedLink>>
   /** Whether one of the engine's rules needs another answer to be sure. */
   readonly isUnsure: (view: ClusterView<State>) => boolean
-  /** The second look follows the first at once, because a healthy cluster needs it and gains nothing by a pause. */
-  readonly looksAgainAtOnce?: boolean
+  /** The second poll follows the first at once, because a healthy cluster needs it and gains nothing by a pause. */
+  readonly pollsAgainAtOnce?: boolean
   /** Reads the members' data, so that damage and differences show. */
   readonly askData: (
     view: ClusterView<State>,

@@ -32,7 +32,7 @@ export type ListedMember = typeof ListedMember.Type
 export const PeerPort = Schema.Struct({
   /**
    * `answers` includes a refusal over a certificate. `otherScheme`: it has TLS and its URL has none, or the reverse.
-   * `blocked`: no connection comes about, unlike at the client port of that silent member.
+   * `blocked`: no connection comes about, unlike at the client port of that unreachable member.
    */
   state: Schema.Literals(["answers", "blocked", "otherScheme", "refused"]),
   /** In the form of `NodeState.clusterId`. */
@@ -105,7 +105,7 @@ const Surroundings = Schema.Struct({
   remembered: Schema.Array(ListedMember),
   /** By member id. They are asked only while something is wrong, and those that gave no clear answer are missing. */
   peerPorts: optional(Schema.ReadonlyMap(Text, PeerPort)),
-  /** The leader is asked only while a member is silent. */
+  /** The leader is asked only while a member is unreachable. */
   leaderReport: optional(LeaderReport),
   /**
    * The links between followers that were watched, because they have failed before. Those without a clear result are
@@ -133,7 +133,7 @@ export const surveyFields = <State extends Schema.Top>(state: State) => ({
 })
 
 /** The first answer of a node, and its latest if it was asked again. */
-export interface Looks<State extends NodeState> {
+export interface NodeAnswers<State extends NodeState> {
   readonly origin: string
   readonly first: State
   readonly last?: State | undefined
@@ -145,6 +145,6 @@ export interface Looks<State extends NodeState> {
  * data.
  */
 export type RaftSurvey<State extends NodeState, Data = unknown> = typeof Surroundings.Type & {
-  readonly answers: ReadonlyArray<Looks<State>>
+  readonly answers: ReadonlyArray<NodeAnswers<State>>
   readonly data?: Data | undefined
 }

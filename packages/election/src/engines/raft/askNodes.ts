@@ -10,7 +10,7 @@ import { clusterView } from "./core/clusterView.ts"
 import { type ClusterView, isChanging } from "./core/view/ClusterView.ts"
 import type { Memory } from "./core/whomToAsk.ts"
 import type { Follow, RaftReader } from "./RaftReader.ts"
-import type { ListedMember, Looks, NodeState } from "./RaftSurvey.ts"
+import type { ListedMember, NodeAnswers, NodeState } from "./RaftSurvey.ts"
 
 /** An election takes up to twice the default election timeout of 1 s. */
 const settleMillisMax = 2500
@@ -52,7 +52,7 @@ export const makeNodes = <State extends NodeState>(
 ) => {
   const { local } = reader
   const remembered = memory.members
-  const answers = new Map<string, Looks<State> & { readonly atMillis: number }>()
+  const answers = new Map<string, NodeAnswers<State> & { readonly atMillis: number }>()
   const failures = new Map<string, Reason>()
   const asked = new Set<string>()
   const known = new Set(remembered.map(keyOf))
@@ -87,14 +87,14 @@ export const makeNodes = <State extends NodeState>(
       answers.set(origin, { origin, first: answer.success, atMillis: yield* monotonicMillis })
   })
 
-  const askAgain = Effect.fnUntraced(function* (looks: Looks<State> & { atMillis: number }, due: number) {
-    const { atMillis, first, last = first, origin } = looks
+  const askAgain = Effect.fnUntraced(function* (earlier: NodeAnswers<State> & { atMillis: number }, due: number) {
+    const { atMillis, first, last = first, origin } = earlier
     const millisBetween = Math.round((yield* monotonicMillis) - atMillis)
     const answer = yield* Effect.result(reader.askAgain(origin, last, yield* until(due)))
     if (Result.isSuccess(answer)) {
       // A load balancer may pass the request to another member.
       if (answer.success !== last && answer.success.id === last.id)
-        answers.set(origin, { ...looks, last: answer.success, millisBetween })
+        answers.set(origin, { ...earlier, last: answer.success, millisBetween })
       // Little time was left for this answer, so a timeout proves nothing.
     } else if (answer.failure._tag !== "TimedOut" && answers.delete(origin)) failures.set(origin, answer.failure)
   })
@@ -105,23 +105,23 @@ export const makeNodes = <State extends NodeState>(
     yield* Effect.forEach(rest, ([origin, sought]) => askOne(origin, due, sought), { concurrency: 16 })
   })
   const settle = (due: number) =>
-    lookAgain(reader, view, due, (end) =>
-      Effect.forEach([...answers.values()], (looks) => askAgain(looks, end), { concurrency: "unbounded" })
+    pollAgain(reader, view, due, (end) =>
+      Effect.forEach([...answers.values()], (earlier) => askAgain(earlier, end), { concurrency: "unbounded" })
     )
   return { askAll, settle, survey, view, failures }
 }
 
-const lookAgain = Effect.fnUntraced(function* <State extends NodeState>(
-  { isUnsure, looksAgainAtOnce }: RaftReader<State>,
+const pollAgain = Effect.fnUntraced(function* <State extends NodeState>(
+  { isUnsure, pollsAgainAtOnce }: RaftReader<State>,
   view: () => ClusterView<State>,
   due: number,
-  look: (endMillis: number) => Effect.Effect<unknown>
+  poll: (endMillis: number) => Effect.Effect<unknown>
 ) {
   const end = Math.min(due, (yield* monotonicMillis) + settleMillisMax)
-  let pause = looksAgainAtOnce === true ? 0 : pauseMillis
+  let pause = pollsAgainAtOnce === true ? 0 : pauseMillis
   for (let now = view(); isChanging(now) || isUnsure(now); now = view()) {
     if ((yield* monotonicMillis) + 2 * pauseMillis > end) return
-    yield* Effect.delay(look(end), pause)
+    yield* Effect.delay(poll(end), pause)
     pause = pauseMillis
   }
 })

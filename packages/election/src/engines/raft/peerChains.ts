@@ -32,10 +32,10 @@ export const makeReadPeerChains = (tls: EngineTls | undefined) => {
       )
     )
     const atMillis = yield* Clock.currentTimeMillis
-    const isCalm =
+    const isHealthy =
       isWell &&
       [...chains.values()].every((chain) => isValidAt(chain, atMillis + peerRestMillis) && !namesOtherHost(chain))
-    kept = isCalm ? { chains, untilMillis: now + peerRestMillis } : undefined
+    kept = isHealthy ? { chains, untilMillis: now + peerRestMillis } : undefined
     return chains
   })
 }

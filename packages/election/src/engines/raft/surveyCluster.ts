@@ -11,7 +11,7 @@ import { makeNodes, silenceFor, until } from "./askNodes.ts"
 import { ownChain, readChains } from "./certificates.ts"
 import { clusterView } from "./core/clusterView.ts"
 import { type ClusterView, unwellOf } from "./core/view/ClusterView.ts"
-import { announcedToTry, atOwnAddresses, type Memory, memoryOf, silentButReached } from "./core/whomToAsk.ts"
+import { announcedToTry, atOwnAddresses, type Memory, memoryOf, reachedOnlyByPeers } from "./core/whomToAsk.ts"
 import type { SurveyCluster } from "./inspectGroups.ts"
 import { makeReadPeerChains } from "./peerChains.ts"
 import type { RaftReader } from "./RaftReader.ts"
@@ -72,7 +72,7 @@ export const makeSurveyCluster = <State extends NodeState, Data>(
         ),
         Fiber.join(probing),
         askAnnounced(reader, first, left),
-        askAboutSilent(reader, first, left),
+        askAboutUnreachable(reader, first, left),
         nodes.settle(due)
       ],
       { concurrency: "unbounded" }
@@ -130,13 +130,16 @@ const askPeerPorts = <State extends NodeState>(
     { concurrency: "unbounded" }
   ).pipe(Effect.map((found) => new Map(found.flat())))
 
-/** The leader's report is kept only for the members that are silent now: another may die before the inspection ends. */
-const askAboutSilent = <State extends NodeState>(
+/**
+ * The leader's report is kept only for the members that are unreachable now: another may die before the inspection
+ * ends.
+ */
+const askAboutUnreachable = <State extends NodeState>(
   { askLeader }: RaftReader<State>,
   view: ClusterView<State>,
   timeout: Duration.Duration
 ) => {
   const leader = view.leader?.answers
-  const ids = silentButReached(view)
+  const ids = reachedOnlyByPeers(view)
   return askLeader && leader && ids.length > 0 ? askLeader(leader, ids, timeout) : Effect.undefined
 }

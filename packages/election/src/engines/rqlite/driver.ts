@@ -22,9 +22,9 @@ export interface Driver {
 
 export const makeDriver = (parts: Omit<Driver, "nodes">): Effect.Effect<Driver> => {
   // Nodes that answer at all do so at once; waiting longer for a hung one would cost the probes of all others.
-  const patience = Duration.divideUnsafe(parts.options.probeTimeout, 3)
+  const peerTimeout = Duration.divideUnsafe(parts.options.probeTimeout, 3)
   const lookup = (group: string) =>
-    makeSteadyCache(askNodes(parts, group, patience), (exit) =>
+    makeSteadyCache(askNodes(parts, group, peerTimeout), (exit) =>
       Exit.isSuccess(exit) ? lifetime(exit.value) : Duration.zero
     )
   return Effect.map(Cache.make({ lookup, capacity: 4096 }), (nodes) => ({ ...parts, nodes }))
@@ -78,14 +78,14 @@ export const rttRows = (driver: Driver, group: string): Effect.Effect<RttRows, R
 const askNodes = (
   { client, directory, options }: Omit<Driver, "nodes">,
   group: string,
-  patience: Duration.Duration
+  peerTimeout: Duration.Duration
 ): Effect.Effect<ReadonlyMap<string, NodeReading>, Reason> =>
   Effect.gen(function* () {
     const endpoint = yield* directory.find(group)
     const request: RqliteRequest = {
       method: "GET",
       path: "/nodes",
-      query: `nonvoters&ver=2&timeout=${Math.ceil(Duration.toMillis(patience))}ms`,
+      query: `nonvoters&ver=2&timeout=${Math.ceil(Duration.toMillis(peerTimeout))}ms`,
       timeout: options.nodesTimeout
     }
     const body = yield* Effect.flatMap(client.ask(endpoint, request), bodyOf(request.path))

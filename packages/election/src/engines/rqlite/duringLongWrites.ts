@@ -29,7 +29,7 @@ interface Known {
 }
 
 /** How long a call waits for `/status` alone. It usually takes a few ms. */
-const patience = Duration.millis(150)
+const statusWait = Duration.millis(150)
 
 /** `/debug/vars` briefly stops all of rqlite's threads, so it is requested only this often while `/status` answers. */
 const varsIntervalMillis = 1000
@@ -85,7 +85,7 @@ export const makeReadable = (scope: Scope.Scope) => {
         (state) => state !== undefined,
         () => Effect.never
       ),
-      Effect.delay(patience)
+      Effect.delay(statusWait)
     )
     return yield* Effect.raceFirst(Fiber.join(status), instead)
   })

@@ -176,7 +176,10 @@ const compareWithLeader = Effect.fnUntraced(function* (
   return { applied: status.applied, agrees, isAhead, isInLine: agrees && !isAhead }
 })
 
-/** Undefined when the member is silent, or another one answers at its address. A member that refuses us is not silent. */
+/**
+ * Undefined when the member is unreachable, or another one answers at its address. A member that refuses us counts as
+ * reachable.
+ */
 const probe = (at: Group, { api, id }: Replica, applied: number) =>
   api === undefined
     ? Effect.undefined

@@ -60,14 +60,14 @@ const send = (
         Effect.map((answer): SentFailure | undefined => {
           const failure = transferFailure(answer)
           if (failure === undefined) return undefined
-          const patienceMillis = electionTimeoutMillis ?? Duration.toMillis(options.transferTimeout)
-          return { reason: reasonOf(failure, target, patienceMillis), isUncertain: isUncertain(failure) }
+          const timeoutMillis = electionTimeoutMillis ?? Duration.toMillis(options.transferTimeout)
+          return { reason: reasonOf(failure, target, timeoutMillis), isUncertain: isUncertain(failure) }
         }),
         Effect.catch((reason) => Effect.succeed({ reason, isUncertain: true }))
       )
   )
 
-const reasonOf = (failure: RqliteTransferFailure, target: string, patienceMillis: number): Reason => {
+const reasonOf = (failure: RqliteTransferFailure, target: string, timeoutMillis: number): Reason => {
   switch (failure._tag) {
     case "NotLeader":
       return new NotLeader({ leader: undefined })
@@ -78,7 +78,7 @@ const reasonOf = (failure: RqliteTransferFailure, target: string, patienceMillis
     case "TransferInProgress":
       return new TransferInProgress()
     case "TransferTimeout":
-      return new TimedOut({ afterMillis: patienceMillis })
+      return new TimedOut({ afterMillis: timeoutMillis })
     case "Unauthorized":
     case "Unsupported":
     case "Unavailable":

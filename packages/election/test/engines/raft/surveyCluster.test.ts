@@ -34,7 +34,7 @@ const makeReader = () => {
     ask: (origin, _timeout, follow) => Effect.tap(stateAt(origin), ({ id, members }) => follow(members, id)),
     askAgain: stateAt,
     isUnsure: (view) => view.running.length === 3,
-    looksAgainAtOnce: true
+    pollsAgainAtOnce: true
   }
 }
 

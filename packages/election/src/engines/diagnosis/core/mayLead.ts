@@ -8,16 +8,16 @@ export const whyMayNotLead = (
   group: ReplicaGroup,
   member: string
 ): string | undefined => {
-  const copy = group.copies.find((one) => one.member === member)
+  const replica = group.copies.find((one) => one.member === member)
   const title = groupName(group)
   const fault = findings.find(({ impairs, members }) => impairs === "copy" && members.includes(member))
-  if (copy !== undefined && fault !== undefined) return `${member} cannot stand in: ${fault.summary}`
-  if (copy?.unfit !== undefined) return `${member} ${copy.unfit.reason}`
-  if (copy?.canLead === false && copy.rank !== undefined)
+  if (replica !== undefined && fault !== undefined) return `${member} cannot stand in: ${fault.summary}`
+  if (replica?.unfit !== undefined) return `${member} ${replica.unfit.reason}`
+  if (replica?.canLead === false && replica.rank !== undefined)
     return `${member} cannot be promoted in ${title} now; coterie check says why`
-  if (copy?.canLead !== true) return `${member} has no replica of ${title} that can lead`
-  if (copy.state === "down") return `${member} does not answer`
-  return copy.state === "current" ? undefined : `${member} has not caught up with ${title}`
+  if (replica?.canLead !== true) return `${member} has no replica of ${title} that can lead`
+  if (replica.state === "down") return `${member} does not answer`
+  return replica.state === "current" ? undefined : `${member} has not caught up with ${title}`
 }
 
 /**
@@ -26,10 +26,10 @@ export const whyMayNotLead = (
  */
 export const settled = (group: ReplicaGroup): ReplicaGroup => ({
   ...group,
-  copies: group.copies.map((copy) => ({
-    ...copy,
-    state: copy.state === "down" ? "down" : "current",
-    unfit: copy.unfit?.isTemporary === true ? undefined : copy.unfit
+  copies: group.copies.map((replica) => ({
+    ...replica,
+    state: replica.state === "down" ? "down" : "current",
+    unfit: replica.unfit?.isTemporary === true ? undefined : replica.unfit
   }))
 })
 

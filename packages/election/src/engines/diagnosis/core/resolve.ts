@@ -5,7 +5,7 @@ import type { Finding } from "../../../EngineReading.ts"
 
 /** What the resolver may know beside the findings. */
 export interface ResolveOptions {
-  /** For how many ms the finding has lasted. Default 0: one look cannot tell. */
+  /** For how many ms the finding has lasted. Default 0: one reading cannot tell. */
   readonly ageOf?: ((finding: Finding) => number) | undefined
   /** The codes that the operator accepts. `CODE:SOURCE` accepts only the findings with that `source`. */
   readonly muted?: ReadonlyArray<string> | undefined
@@ -86,25 +86,25 @@ const withoutConsequences = (findings: ReadonlyArray<Finding>): ReadonlyArray<Fi
   return findings.filter((finding) => kept.has(finding))
 }
 
-const ofCopies = ["copy.cutOff", "copy.behind", "group.twoLeaders"]
-const ofSilence = ["member.silent", ...ofCopies]
+const ofReplicas = ["copy.cutOff", "copy.behind", "group.twoLeaders"]
+const ofUnreachable = ["member.silent", ...ofReplicas]
 
 const consequencesOf = ({ cause, explains, explainsAll = [], level }: Finding): ReadonlyArray<string> => [
-  ...(explains ?? (level === "note" ? [] : ofCopies)),
+  ...(explains ?? (level === "note" ? [] : ofReplicas)),
   ...explainsAll,
-  ...(cause === undefined ? [] : ofSilence)
+  ...(cause === undefined ? [] : ofUnreachable)
 ]
 
-/** No finding hides a worse one, except that the cause of a member's silence stands in for that silence. */
+/** No finding hides a worse one. The exception: a finding that says why a member is unreachable hides that symptom. */
 const explains = (cause: Finding, effect: Finding): boolean => {
   // An engine without rules has left out its own consequences already.
   if ((cause.explains ?? cause.explainsAll ?? effect.explains) === undefined) return false
-  const isOfSilence = cause.cause !== undefined && ofSilence.includes(effect.code)
-  if (!isOfSilence && rankOf(cause) > rankOf(effect)) return false
+  const explainsUnreachable = cause.cause !== undefined && ofUnreachable.includes(effect.code)
+  if (!explainsUnreachable && rankOf(cause) > rankOf(effect)) return false
   return (
     cause.explainsAll?.includes(effect.code) === true ||
     (effect.members.every((member) => cause.members.includes(member)) &&
-      (isOfSilence || (cause.subject ?? effect.subject) === (effect.subject ?? cause.subject)))
+      (explainsUnreachable || (cause.subject ?? effect.subject) === (effect.subject ?? cause.subject)))
   )
 }
 

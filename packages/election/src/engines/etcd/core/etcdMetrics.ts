@@ -78,5 +78,5 @@ export const recentSyncs = ({ laterSyncs, syncs }: EtcdMetrics): Syncs => {
 }
 
 /** Whether the metrics give a reason why a member that runs answers no client. */
-export const explainsSilence = (metrics: EtcdMetrics): boolean =>
+export const explainsNoResponse = (metrics: EtcdMetrics): boolean =>
   !metrics.hasLeader || metrics.isDefragmenting || hasStalled(metrics)

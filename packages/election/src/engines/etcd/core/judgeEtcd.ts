@@ -9,11 +9,11 @@ import { type EtcdFacts, etcdFacts, type EtcdView, quotaOf } from "./EtcdFacts.t
 import { etcdRules } from "./etcdRules.ts"
 import { uncompared } from "./hashes.ts"
 import { learnerDifferences } from "./settings.ts"
-import { doubtfulLinks, joins, withSilentLinks } from "./silentLinks.ts"
+import { doubtfulLinks, joins, withDeadLinks } from "./silentLinks.ts"
 
 /** The reading of the cluster whose group has this name. */
 export const judgeEtcd = (group: string, survey: EtcdSurvey): EngineReading => {
-  const facts = etcdFacts(withSilentLinks(survey))
+  const facts = etcdFacts(withDeadLinks(survey))
   return raftReading(group, facts, {
     rules: etcdRules,
     unchecked: [...unchecked(facts), ...unwatchedLinks(facts, survey)],

@@ -3,7 +3,7 @@
  * on counting such a connection as active. The members' probes show that a link has failed at some time, and its
  * heartbeats show whether it still does.
  */
-import { silentLink } from "../../raft/core/rules/links.ts"
+import { deadLink } from "../../raft/core/rules/links.ts"
 import type { WatchedLink } from "../../raft/RaftSurvey.ts"
 import type { EtcdMetrics, EtcdState, EtcdSurvey } from "../EtcdSurvey.ts"
 import type { EtcdRunning, EtcdView } from "./EtcdFacts.ts"
@@ -58,18 +58,18 @@ export const missesHeartbeats = ([first, middle, last]: Samples, to: string, pee
 }
 
 /** The survey in which both ends of a link that carries nothing report it as down. */
-export const withSilentLinks = (survey: EtcdSurvey): EtcdSurvey => {
-  const silent = (survey.watchedLinks ?? []).filter(({ isUp }) => !isUp)
+export const withDeadLinks = (survey: EtcdSurvey): EtcdSurvey => {
+  const dead = (survey.watchedLinks ?? []).filter(({ isUp }) => !isUp)
   const corrected = (state: EtcdState): EtcdState => ({
     ...state,
     links: new Map(
-      [...state.links].map(([id, link]) => [id, silent.some((one) => joins(one, state, { id })) ? silentLink : link])
+      [...state.links].map(([id, link]) => [id, dead.some((one) => joins(one, state, { id })) ? deadLink : link])
     )
   })
   return {
     ...survey,
-    answers: survey.answers.map(({ first, last, ...looks }) => ({
-      ...looks,
+    answers: survey.answers.map(({ first, last, ...rest }) => ({
+      ...rest,
       first: corrected(first),
       last: last && corrected(last)
     }))

@@ -75,7 +75,7 @@ export const whyWaiting = (
       : []),
     ...otherClusters(own, peers),
     ...certificateFaults(peers, nowMillis),
-    ...silentPorts(peers, self === undefined ? own : undefined)
+    ...unreachablePorts(peers, self === undefined ? own : undefined)
   ]
   const subject = `etcd at ${host}${self === undefined ? "" : ` (${self.name})`} answers no client`
   if (faults.length === 0 && peers.length === 1) return `${subject}; check its log and its disk`
@@ -114,14 +114,14 @@ const otherClusters = (own: AskedPeer, peers: ReadonlyArray<AskedPeer>): Readonl
 }
 
 /** `unlisted` is the member's own port, if no listed URL is known to lead to it. */
-const silentPorts = (peers: ReadonlyArray<AskedPeer>, unlisted: AskedPeer | undefined): ReadonlyArray<string> => {
+const unreachablePorts = (peers: ReadonlyArray<AskedPeer>, unlisted: AskedPeer | undefined): ReadonlyArray<string> => {
   const labelled = (some: ReadonlyArray<AskedPeer>) =>
     listed(
       some.map(({ isNew, name, origin }) => `${name} (${origin}${isNew === true ? ", added but never joined" : ""})`)
     )
-  const silent = peers.filter(({ port }) => port === undefined || port.state === "refused")
+  const unreachable = peers.filter(({ port }) => port === undefined || port.state === "refused")
   // The member that gave this list runs, so the list lacks an address that leads to it.
-  if (silent.length === peers.length)
+  if (unreachable.length === peers.length)
     return [
       `none of its peer URLs answers from here, not even its own: ${labelled(peers)}; if the addresses have changed, keep every data directory, and give the members their former addresses, or restore the cluster from a copy of one member's database; otherwise check DNS, the firewall and --listen-peer-urls`
     ]
@@ -133,14 +133,14 @@ const silentPorts = (peers: ReadonlyArray<AskedPeer>, unlisted: AskedPeer | unde
     ...about(
       "refused",
       "nothing listens for",
-      `${silent.every(({ isNew }) => isNew === true) ? "start it with --initial-cluster-state=existing" : "start what has stopped, with its data"}, and read its log if it exits; if it runs, have it listen at that address`
+      `${unreachable.every(({ isNew }) => isNew === true) ? "start it with --initial-cluster-state=existing" : "start what has stopped, with its data"}, and read its log if it exits; if it runs, have it listen at that address`
     ),
     ...about(undefined, "no answer comes from", "check the host, the address and the firewall"),
     ...about("otherScheme", "the scheme is wrong for", "make --listen-peer-urls fit it"),
-    ...(unlisted === undefined || silent.length === 0
+    ...(unlisted === undefined || unreachable.length === 0
       ? []
       : [`this member itself listens at ${unlisted.origin}, so check whether its own URL is among those`]),
-    ...(2 * silent.length < peers.length || peers.some(({ isServing }) => isServing === true)
+    ...(2 * unreachable.length < peers.length || peers.some(({ isServing }) => isServing === true)
       ? []
       : [`only if the missing members are gone for good, ${recovery}`])
   ]

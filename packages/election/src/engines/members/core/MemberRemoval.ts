@@ -12,7 +12,10 @@ export interface MemberRemoval {
   readonly replacement?: (Newcomer & { readonly wasListed: boolean }) | undefined
   /** The operator says that the old member is gone for good. */
   readonly isDead?: boolean | undefined
-  /** The group may end with fewer than three voters, and a dead member's replica sets with fewer copies than they want. */
+  /**
+   * The group may end with fewer than three voters, and a dead member's replica sets with fewer replicas than they
+   * want.
+   */
   readonly allowsFewer?: boolean | undefined
   /** Data that only the dead member held may be lost, and so may writes to a set that the engine cannot move safely. */
   readonly acceptsLoss?: boolean | undefined
@@ -30,7 +33,7 @@ export interface Roles {
   readonly newcomer: GroupMember | undefined
   /** All other members. */
   readonly others: ReadonlyArray<GroupMember>
-  /** The replica sets of which the old member holds a copy. */
+  /** The replica sets of which the old member holds a replica. */
   readonly held: ReadonlyArray<ReplicaSet>
 }
 
@@ -74,7 +77,7 @@ export const lossWith = (
   { held, old }: Roles
 ): string | undefined => {
   if (replicaSets === undefined) return undefined
-  // Sets of one or two copies have no quorum without the dead member.
+  // Sets of one or two replicas have no quorum without the dead member.
   const known = [...(offlineSets ?? []), ...held.filter((set) => set.copiesWanted <= 2).map(({ name }) => name)]
   const unknown = offlineSets === undefined ? ["any account"] : (unlisted ?? ["other accounts"])
   const parts = [

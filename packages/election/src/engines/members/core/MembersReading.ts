@@ -13,7 +13,7 @@ export interface GroupMember {
   readonly isVoter: boolean
   /** Its process answered this reading, and the leader has not lost contact with it. */
   readonly answers: boolean
-  /** For how long consecutive readings have found it silent, in ms; 0 while it answers. */
+  /** For how long consecutive readings have found it unreachable, in ms; 0 while it answers. */
   readonly silentMillis: number
   /**
    * It answers, follows this leader with the same voters, has applied all that the group had when the reading began,
@@ -58,11 +58,11 @@ export interface ReplicaMove {
 export interface ReplicaSet {
   readonly name: string
   readonly copiesWanted: number
-  /** Members that have a copy, or are meant to have one. */
+  /** Members that have a replica, or are meant to have one. */
   readonly holders: ReadonlyArray<string>
   /** Holders that answer and are caught up; none while the set has no leader. */
   readonly goodHolders: ReadonlyArray<string>
-  /** Members that answer and could take another copy. */
+  /** Members that answer and could take another replica. */
   readonly candidates: ReadonlyArray<string>
   /** By holder. Absent where any of the `candidates` may take the replica of any holder. */
   readonly moves?: ReadonlyMap<string, ReplicaMove> | undefined
@@ -83,8 +83,8 @@ export interface MembersReading {
   /** Absent where every member holds everything. */
   readonly replicaSets?: ReadonlyArray<ReplicaSet> | undefined
   /**
-   * Replica sets that exist, though no answering member has a copy. The list may be incomplete, and is absent when it
-   * cannot be read.
+   * Replica sets that exist, though no answering member has a replica. The list may be incomplete, and is absent when
+   * it cannot be read.
    */
   readonly offlineSets?: ReadonlyArray<string> | undefined
   /**

@@ -29,7 +29,7 @@ export type RemovalStep =
   | { readonly _tag: "Blocked"; readonly blockers: ReadonlyArray<Blocker> }
   | { readonly _tag: "Done" }
 
-/** A member that the operator calls dead must also have been silent for this long: it may only be restarting. */
+/** A member that the operator calls dead must also have been unreachable for this long: it may only be restarting. */
 const deadAfterMillis = 5000
 
 /** Chooses the next safe step of a removal or a replacement from a fresh reading, or says what blocks it. */
@@ -46,7 +46,7 @@ export const nextRemovalStep = (removal: MemberRemoval, reading: MembersReading)
   return (
     bringIn(removal.replacement, reading, roles.newcomer) ??
     (old && (moveOff(old, reading, roles) ?? leave(old, reading, roles))) ??
-    awaitCopies(reading) ?? { _tag: "Done" }
+    awaitReplicas(reading) ?? { _tag: "Done" }
   )
 }
 
@@ -57,7 +57,7 @@ export const nextAdditionStep = (newcomer: Newcomer, reading: MembersReading): R
   return bringIn(newcomer, reading, findNewcomer(reading, newcomer)) ?? { _tag: "Done" }
 }
 
-/** An empty node has forgotten what it acknowledged. So it may start only when all other voters and copies have that. */
+/** An empty node has forgotten what it acknowledged. So it may start only when all other voters and replicas have that. */
 const refill = ({ clientAddress, name, peerAddress }: Newcomer, { held, old, others }: Roles): RemovalStep => {
   const isBack = old?.answers === true
   const behind = (isBack ? [old] : others).find((member) => member.isVoter && !member.isCaughtUp)
@@ -107,8 +107,8 @@ const promote = (learner: GroupMember, { members }: MembersReading): RemovalStep
 }
 
 /**
- * Undefined once the member holds nothing. A move drops the old copy without waiting for the new one. So all copies
- * must be good first, and so must those of the previous move, whose set this member no longer holds.
+ * Undefined once the member holds nothing. A move drops the old replica without waiting for the new one. So all
+ * replicas must be good first, and so must those of the previous move, whose set this member no longer holds.
  */
 const moveOff = (
   old: GroupMember,
@@ -134,15 +134,15 @@ const isWhole = ({ goodHolders, holders }: ReplicaSet): boolean => goodHolders.l
 
 /** Removing a leader costs an election, and in NATS leaves its streams in disorder. */
 const leave = (old: GroupMember, reading: MembersReading, { newcomer, others }: Roles): RemovalStep => {
-  if (reading.leader !== old.id) return awaitCopies(reading) ?? remove(old)
+  if (reading.leader !== old.id) return awaitReplicas(reading) ?? remove(old)
   const successor = newcomer ?? others.find(isHealthyVoter)
   return successor === undefined
     ? wait("another voter to catch up")
     : change({ _tag: "TransferLeadership", member: successor.id }, `hand leadership to ${successor.name}`)
 }
 
-/** Undefined unless a copy is catching up, or the engine is about to make a missing one. */
-const awaitCopies = ({ members, replicaSets = [] }: MembersReading): RemovalStep | undefined => {
+/** Undefined unless a replica is catching up, or the engine is about to make a missing one. */
+const awaitReplicas = ({ members, replicaSets = [] }: MembersReading): RemovalStep | undefined => {
   const answering = new Set(members.filter(({ answers }) => answers).map(({ id }) => id))
   const short = replicaSets.find(({ candidates, copiesWanted, goodHolders, holders }) => {
     const listed = holders.filter((id) => members.some((member) => member.id === id))

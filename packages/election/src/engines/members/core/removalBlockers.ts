@@ -68,7 +68,7 @@ const permissionIsMissing: Rule<JoinFacts> = ({ reading: { missingPermission } }
     remedy: `grant it ${missingPermission}`
   }
 
-const oldIsSilent: Rule = ({ old, removal }) =>
+const oldIsUnreachable: Rule = ({ old, removal }) =>
   old?.answers === false &&
   removal.isDead !== true && {
     problem: `${old.name} does not answer`,
@@ -164,7 +164,7 @@ const addressIsTaken: Rule<JoinFacts> = (facts) => {
   return undefined
 }
 
-const copiesHaveNoRoom: Rule = (facts) => {
+const replicasHaveNoRoom: Rule = (facts) => {
   const { held, newcomer, old, removal } = facts
   if (old === undefined || keepsSeat(removal, facts.reading)) return undefined
   const awaitsNewcomer = removal.replacement !== undefined && newcomer?.answers !== true
@@ -215,7 +215,7 @@ const movesMayLoseWrites: Rule = (facts) => {
   )
 }
 
-/** Sets of one or two copies have no quorum without the dead member; `dataIsLost` covers them. */
+/** Sets of one or two replicas have no quorum without the dead member; `dataIsLost` covers them. */
 const setsHaveNoQuorum: Rule = (facts) => {
   const weak = facts.held.filter(
     ({ copiesWanted, goodHolders }) => copiesWanted > 2 && goodHolders.length < quorumSize(copiesWanted)
@@ -277,7 +277,7 @@ const namesOf = (sets: ReadonlyArray<ReplicaSet>): string => someNames(sets.map(
 
 const rules: ReadonlyArray<Rule> = [
   permissionIsMissing,
-  oldIsSilent,
+  oldIsUnreachable,
   votersAreDown,
   quorumIsLost,
   tooFewVoters,
@@ -285,7 +285,7 @@ const rules: ReadonlyArray<Rule> = [
   foreignLearner,
   nameIsTaken,
   addressIsTaken,
-  copiesHaveNoRoom,
+  replicasHaveNoRoom,
   newcomerCannotHelp,
   movesMayLoseWrites,
   setsHaveNoQuorum,

@@ -63,7 +63,7 @@ export const raftFacts = <State extends NodeState>(
 }
 
 /** The first answers of the members that were asked again, under the present leader. */
-export const earlierLook = <Facts extends RaftFacts>(facts: Facts): EarlierLook<Facts> | undefined => {
+export const earlierFacts = <Facts extends RaftFacts>(facts: Facts): EarlierLook<Facts> | undefined => {
   const watched = facts.running.filter(({ millisBetween }) => millisBetween !== undefined)
   if (watched.length === 0) return undefined
   return {

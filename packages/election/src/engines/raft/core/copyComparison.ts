@@ -5,7 +5,7 @@ import type { ClusterView } from "./view/ClusterView.ts"
 /** Reading a larger database would slow its clients down, and would not end in time. */
 export const readBytesMax = 100e6
 
-/** A digest of one member's copy. Digests are comparable only if they stand for the same position in the log. */
+/** A digest of one member's replica. Digests are comparable only if they stand for the same position in the log. */
 export interface Digest {
   readonly name: string
   readonly value: string

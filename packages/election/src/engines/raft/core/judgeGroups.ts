@@ -76,8 +76,8 @@ const qualified = (reading: EngineReading, group: string, rename: (name: string)
   groups: reading.groups.map(({ copies, leader, ...rest }) => ({
     ...rest,
     leader: leader === undefined ? undefined : rename(leader),
-    copies: copies.map(({ follows, member, ...copy }) => ({
-      ...copy,
+    copies: copies.map(({ follows, member, ...replica }) => ({
+      ...replica,
       member: rename(member),
       follows: follows === undefined ? undefined : rename(follows)
     }))

@@ -3,7 +3,7 @@ import type { EngineMember, EngineReading, ReplicaCopy, Unchecked } from "../../
 import { listed } from "../../diagnosis/core/names.ts"
 import { applyRules, type Rule } from "../../diagnosis/core/rule.ts"
 import type { NodeState } from "../RaftSurvey.ts"
-import { earlierLook, type RaftFacts } from "./RaftFacts.ts"
+import { earlierFacts, type RaftFacts } from "./RaftFacts.ts"
 import { canSpare, type ClusterView, isElecting, type MemberView, quorumOf } from "./view/ClusterView.ts"
 import { namesOf } from "./wording.ts"
 
@@ -35,7 +35,7 @@ export const raftReading = <State extends NodeState, Facts extends RaftFacts<Sta
       name: group,
       rule: "quorum",
       leader: facts.leader?.name,
-      copies: facts.members.map((member) => copyOf(facts, member, member.isVoter ? [] : differsIn(member.name))),
+      copies: facts.members.map((member) => replicaOf(facts, member, member.isVoter ? [] : differsIn(member.name))),
       position: { name: position.name, value: highestOf(facts, position.of) },
       ...(isElecting(facts) && { isFailingOver: true }),
       ...(facts.leader === undefined && {
@@ -43,7 +43,7 @@ export const raftReading = <State extends NodeState, Facts extends RaftFacts<Sta
       })
     }
   ],
-  findings: applyRules(rules, facts, earlierLook(facts)),
+  findings: applyRules(rules, facts, earlierFacts(facts)),
   unchecked: [...unchecked, ...unreadCertificates(facts), ...limits(facts)]
 })
 
@@ -63,7 +63,7 @@ export const dataUnread: Unchecked = {
   isLimit: true
 }
 
-/** The steps that depend on whether the copies are sound: those after which a damaged copy could lead. */
+/** The steps that depend on whether the replicas are sound: those after which a damaged replica could lead. */
 export const choiceOfLeader = ({ members }: View): Unchecked["blocks"] => {
   const voters = namesOf(members.filter(({ isVoter }) => isVoter))
   // A member that hangs uses up the time for reading the others, and its restart must not be refused for that.
@@ -130,7 +130,7 @@ const memberOf = (member: MemberView<NodeState>, storage: EngineMember["storage"
   }
 }
 
-const copyOf = (
+const replicaOf = (
   { leader, members }: View,
   member: MemberView<NodeState>,
   differsIn: ReadonlyArray<string>

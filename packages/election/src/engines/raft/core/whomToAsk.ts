@@ -40,7 +40,7 @@ export const announcedToTry = (view: View): string | undefined => {
 }
 
 /** The ids of the members to ask the leader about. */
-export const silentButReached = ({ members }: View): ReadonlyArray<string> =>
+export const reachedOnlyByPeers = ({ members }: View): ReadonlyArray<string> =>
   members.filter(({ isReachedByPeers }) => isReachedByPeers === true).map(({ id }) => id)
 
 /** The peer ports that have TLS. */
@@ -48,8 +48,8 @@ export const securePeerOrigins = ({ members }: View): ReadonlyArray<string> =>
   members.flatMap(({ peerOrigin }) => (peerOrigin?.startsWith("https:") === true ? [peerOrigin] : []))
 
 /**
- * Origins to try for a silent member that its peers still reach: the host of its peer address, with the port that it
- * announces or the local node's port. Maps each origin to that peer address.
+ * Origins to try for an unreachable member that its peers still reach: the host of its peer address, with the port that
+ * it announces or the local node's port. Maps each origin to that peer address.
  */
 export const originsAtPeerHosts = ({ local, members }: View): ReadonlyMap<string, string> =>
   new Map(

@@ -8,18 +8,18 @@ import { differingCopies, readBytesMax } from "../../raft/core/copyComparison.ts
 import { namesOf } from "../../raft/core/wording.ts"
 import { currentOf, type RqliteFacts, type RqliteRunning, type RqliteView } from "./RqliteFacts.ts"
 
-/** Looks that it takes to see errors rise twice. */
-const looksMin = 4
+/** Polls that it takes to see errors rise twice. */
+const pollsMin = 4
 
 /** Whether more answers are needed to tell a difference from answers that were given at different times. */
 export const mayDiverge = (view: RqliteView): boolean => {
   const current = currentOf(view)
-  const looks = Math.min(...current.map(({ last }) => last.looks.count))
+  const polls = Math.min(...current.map(({ last }) => last.looks.count))
   const errors = new Set(current.flatMap(({ last }) => last.counters?.statementErrors ?? []))
   const isAtOnePosition = new Set(current.map(({ last }) => last.log?.applied)).size === 1
   const isAtRest = isAtOnePosition && current.every(({ first, last }) => first.log?.applied === last.log?.applied)
-  if (looks < looksMin && (errors.size > 1 || (!isAtRest && sizesApart(current).length > 0))) return true
-  return looks < 2 && oddSizes(current).length > 0
+  if (polls < pollsMin && (errors.size > 1 || (!isAtRest && sizesApart(current).length > 0))) return true
+  return polls < 2 && oddSizes(current).length > 0
 }
 
 /** Each node runs ANALYZE by itself, which adds a few pages. */
@@ -62,7 +62,7 @@ const hasReached = (one: RqliteRunning, other: RqliteRunning): boolean =>
  * through the same sizes.
  */
 export const oddSizesUnderWrites = (members: ReadonlyArray<RqliteRunning>): ReadonlyArray<RqliteRunning> =>
-  sizesApart(members.filter(({ last }) => last.looks.count >= looksMin))
+  sizesApart(members.filter(({ last }) => last.looks.count >= pollsMin))
     .filter(({ odd, usual }) => hasReached(odd, usual) && hasReached(usual, odd))
     .map(({ odd }) => odd)
 

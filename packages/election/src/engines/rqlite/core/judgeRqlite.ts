@@ -30,7 +30,7 @@ export const judgeRqlite = (group: string, survey: RqliteSurvey): EngineReading 
 /** Whether something looks wrong that may pass in a moment. */
 export const isUnsureOfRqlite = (view: RqliteView): boolean =>
   mayDiverge(view) ||
-  // Only further looks show whether a leader that no node can connect to still sends heartbeats, and whether a count still rises.
+  // Only further polls show whether a leader that no node can connect to still sends heartbeats, and whether a count still rises.
   view.running.some((member) =>
     [isCutFromLeader, commitsNothing, isReplaying, storesNothing, mayFailToForward].some((test) => test(member, view))
   ) ||

@@ -19,7 +19,7 @@ export const membersOf = (nodes: Nodes | undefined): ReadonlyArray<ListedMember>
 const linksOf = (nodes: Nodes): RqliteState["links"] =>
   new Map([...nodes].map(([id, { detail, reachable }]) => [id, reachable ? "up" : silenceOf(detail)]))
 
-/** A later look has less time, so its timeout does not overrule what an earlier one has found. */
+/** A later poll has less time, so its timeout does not overrule what an earlier one has found. */
 const linksAfter = (before: RqliteState | undefined, nodes: Nodes | undefined): RqliteState["links"] =>
   new Map([
     ...(before?.links ?? []),
@@ -40,12 +40,12 @@ export const hasStaleConnection = (nodes: Nodes): boolean => {
   )
 }
 
-/** So many looks take longer than `contactMillisMax`, so a leader that stopped before the first one does not count. */
-const looksMin = 4
+/** This many polls take longer than `contactMillisMax`, so a leader that stopped before the first one does not count. */
+const pollsMin = 4
 const contactMillisMax = 500
 
 const hearsLeader = ({ contactMillis = Infinity }: RqliteHealth, before: RqliteState | undefined) =>
-  (before?.looks.count ?? 0) >= looksMin && contactMillis < contactMillisMax
+  (before?.looks.count ?? 0) >= pollsMin && contactMillis < contactMillisMax
 
 /** The state of a node that gave its status. What was not asked again is taken from `before`. */
 export const stateOf = (
@@ -84,7 +84,7 @@ export const stateOf = (
     links: linksAfter(before, nodes),
     health,
     counters,
-    looks: looksAfter(before, counters),
+    looks: pollsAfter(before, counters),
     pages: pagesAfter(before, health.database?.usedPages)
   }
 }
@@ -94,7 +94,7 @@ const pagesAfter = (before: RqliteState | undefined, used: number | undefined): 
     ? undefined
     : { min: Math.min(used, before?.pages?.min ?? used), max: Math.max(used, before?.pages?.max ?? used) }
 
-const looksAfter = (before: RqliteState | undefined, counters: RqliteCounters | undefined) => {
+const pollsAfter = (before: RqliteState | undefined, counters: RqliteCounters | undefined) => {
   const { count, withNewErrors } = before?.looks ?? { count: 0, withNewErrors: 0 }
   const hasNewErrors = (counters?.statementErrors ?? 0) > (before?.counters?.statementErrors ?? Infinity)
   return { count: count + 1, withNewErrors: withNewErrors + Number(hasNewErrors) }

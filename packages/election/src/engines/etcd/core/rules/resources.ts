@@ -79,7 +79,7 @@ const descriptors = rule({
 /** Fewer slow syncs are chance. */
 const slowSyncsMin = 10
 
-/** The totals since a member's start only raise the suspicion. A fault needs slow syncs between two looks. */
+/** The totals since a member's start only raise the suspicion. A fault needs slow syncs between two polls. */
 const slowSyncs = ({
   last: { metrics, status },
   name

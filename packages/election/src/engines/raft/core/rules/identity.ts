@@ -25,11 +25,11 @@ const wasMember = ({ members }: View, { members: theirs, peerAddress }: NodeStat
 const strays = (view: View): ReadonlyArray<Outsider> => {
   const all = namesOf(view.members)
   // Without a word from the members, such a node may have the only data that is left.
-  const isSilent = view.running.length === 0 && view.members.every(({ state }) => state === "down")
+  const areAllDown = view.running.length === 0 && view.members.every(({ state }) => state === "down")
   return view.strays
     .filter(({ last, origin }) => twinOf(view, last) === undefined && (origin === view.local || wasMember(view, last)))
     .map(({ last, origin }) =>
-      isSilent && last.members.length > 0
+      areAllDown && last.members.length > 0
         ? {
             members: all,
             cause: "staleAddress",

@@ -21,7 +21,7 @@ const linkMillisMax = 30_000
  * The state of a link that the members report as up, but that was watched and carries nothing. It has failed for a
  * while already.
  */
-export const silentLink = { cause: "unknown", detail: "its probes fail, and no heartbeats arrive" } as const
+export const deadLink = { cause: "unknown", detail: "its probes fail, and no heartbeats arrive" } as const
 
 /**
  * An etcd member whose peer port is closed still works, over the connections that it opens. Without that refusal, one
@@ -45,7 +45,7 @@ const betweenWorking = ({ leader, running }: View): ReadonlyArray<Cut> => {
       // Each end has a finding of its own.
       subject: name,
       impairs: same.every((other) => dialsOut(other, id)) ? undefined : "link",
-      lasts: (leader === undefined && why !== "") || same.some(({ link }) => link === silentLink) ? 0 : linkMillisMax,
+      lasts: (leader === undefined && why !== "") || same.some(({ link }) => link === deadLink) ? 0 : linkMillisMax,
       fault: `has no connection to ${listed(same.map((one) => (why === "" ? one.name : `${one.name} at ${one.peerAddress}`)))}${why}`,
       remedy: same[0]?.remedy
     }))

@@ -19,14 +19,14 @@ export type Survey<State extends NodeState> = Omit<RaftSurvey<State>, "answers">
   readonly answers: ReadonlyArray<Answers<State>>
 }
 
-/** A member, with its answers or the cause of its silence. `origin` is where it was asked. */
+/** A member, with its answers or the reason why it is unreachable. `origin` is where it was asked. */
 export interface AskedMember<State extends NodeState> extends ListedMember {
   readonly answers: Answers<State> | undefined
   readonly silence: MemberSilence | undefined
   readonly isReachedByPeers: boolean | undefined
-  /** A follower gets its heartbeats, though it is silent. */
+  /** A follower gets its heartbeats, though it does not respond to us. */
   readonly isHeard?: boolean
-  /** The leader's word about a silent member. */
+  /** What the leader reports about a member that we cannot reach. */
   readonly progress?: Progress | undefined
   readonly peerPort: PeerPort | undefined
   /** The peer address that a node with its id has now, if the member does not answer at its own. */
@@ -37,12 +37,12 @@ export interface AskedMember<State extends NodeState> extends ListedMember {
   readonly announcedSilence?: MemberSilence | undefined
 }
 
-/** A member, and the state of its copy. */
+/** A member, and the state of its replica. */
 export interface MemberView<State extends NodeState> extends AskedMember<State> {
   readonly state: ReplicaCopy["state"]
   /**
-   * It is silent only from here: nothing but the configured URL answers, and the cluster works and reports this member
-   * as up.
+   * It is unreachable only from here: nothing but the configured URL answers, and the cluster works and reports this
+   * member as up.
    */
   readonly isOutOfReach: boolean
 }
@@ -82,7 +82,7 @@ export const isElecting = ({ leader, members, running }: ClusterView<NodeState>)
   )
 }
 
-/** The members that are silent, have no leader, or lack a connection to or from another that works. */
+/** The members that are unreachable, have no leader, or lack a connection to or from another that works. */
 export const unwellOf = <State extends NodeState>({
   leader,
   members,
@@ -101,7 +101,7 @@ export const unwellOf = <State extends NodeState>({
   )
 
 /**
- * Whether the reading proves a leader, and a quorum of current copies beside these members. Only then may their data
+ * Whether the reading proves a leader, and a quorum of current replicas beside these members. Only then may their data
  * go.
  */
 export const canSpare = ({ leader, members, running }: ClusterView<NodeState>, names: ReadonlyArray<string>): boolean =>

@@ -5,7 +5,7 @@ import type { ListedMember, NodeState } from "../../RaftSurvey.ts"
 import { isLocalOnly } from "../addresses.ts"
 import { type AskedMember, type MemberView, quorumOf } from "./ClusterView.ts"
 
-/** Whether a silent member may still be at work. */
+/** Whether an unreachable member may still be at work. */
 const mayTakePart = ({ isHeard, isReachedByPeers, silence }: AskedMember<NodeState>): boolean => {
   if (isHeard === true) return true
   if (silence?.cause === "otherCluster" || silence?.cause === "loading") return false
@@ -46,7 +46,7 @@ export const outOfReach = (
     .map(({ id }) => id)
 }
 
-const silentState = (member: AskedMember<NodeState>, leader: ListedMember | undefined): ReplicaCopy["state"] => {
+const unreachableState = (member: AskedMember<NodeState>, leader: ListedMember | undefined): ReplicaCopy["state"] => {
   // Peers notice a frozen process only after seconds.
   const isFrozen = leader === undefined && member.silence?.cause === "timedOut"
   if (mayTakePart(member) && !isFrozen) return "unknown"
@@ -54,7 +54,7 @@ const silentState = (member: AskedMember<NodeState>, leader: ListedMember | unde
   return member.movedTo !== undefined || isRefusedByPeers ? "cutOff" : "down"
 }
 
-/** Gives each member the state of its copy. `hidden` are the ids from `outOfReach`. */
+/** Gives each member the state of its replica. `hidden` are the ids from `outOfReach`. */
 export const withStates = <State extends NodeState>(
   members: ReadonlyArray<AskedMember<State>>,
   leader: ListedMember | undefined,
@@ -75,7 +75,7 @@ export const withStates = <State extends NodeState>(
     // Raft sends entries and asks for votes by address.
     const { leader: followed, log } = member.renamed ?? {}
     if (leader !== undefined && followed === leader.id && (log?.applied ?? -1) >= target) return "current"
-    return hidesQuorum ? "unknown" : silentState(member, leader)
+    return hidesQuorum ? "unknown" : unreachableState(member, leader)
   }
   const stateOf = (member: AskedMember<State>): ReplicaCopy["state"] => {
     if (member.progress !== undefined) return member.progress === "keepsUp" ? "current" : "behind"

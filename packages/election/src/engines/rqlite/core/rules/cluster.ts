@@ -28,8 +28,8 @@ interface Move extends Detection {
 }
 
 /**
- * The list of members keeps a node's old address until a leader changes it. Where one node has moved, the silent ones
- * may have too.
+ * The list of members keeps a node's old address until a leader changes it. Where one node has moved, the unreachable
+ * ones may have too.
  */
 const moved = ({ leader, members }: RqliteView): ReadonlyArray<Move> => {
   const known = members.filter(({ movedTo }) => movedTo !== undefined)

@@ -81,7 +81,7 @@ const busy = rule({
   }
 })
 
-/** By default rqlite takes a snapshot when the WAL reaches this size, and looks every 10 s. */
+/** By default rqlite takes a snapshot when the WAL reaches this size, and checks the size every 10 s. */
 const walBytesDue = 4 * 2 ** 20
 /** So many failures are no chance. */
 const snapshotFailuresMax = 3
