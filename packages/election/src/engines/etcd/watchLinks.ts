@@ -5,7 +5,6 @@
 import { Duration, Effect } from "effect"
 
 import type { WatchedLink } from "../raft/RaftSurvey.ts"
-import type { EtcdRunning, EtcdView } from "./core/EtcdFacts.ts"
 import {
   doubtfulLinks,
   heartbeatMillis,
@@ -13,7 +12,8 @@ import {
   missesHeartbeats,
   type Samples,
   surplusProbes
-} from "./core/silentLinks.ts"
+} from "./core/deadLinks.ts"
+import type { EtcdRunning, EtcdView } from "./core/EtcdFacts.ts"
 import { type Caller, readMetrics } from "./peerPort.ts"
 
 const pauseMillis = 0.53 * heartbeatMillis

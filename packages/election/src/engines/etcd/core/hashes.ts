@@ -1,8 +1,8 @@
 /** Which members hash their keys, and which of the hashes can be compared. */
 import type { Unchecked } from "../../../EngineReading.ts"
 import { listed } from "../../diagnosis/core/names.ts"
-import { type Digest, readBytesMax } from "../../raft/core/copyComparison.ts"
 import { choiceOfLeader } from "../../raft/core/raftReading.ts"
+import { type Digest, readBytesMax } from "../../raft/core/replicaComparison.ts"
 import { namesOf } from "../../raft/core/wording.ts"
 import type { EtcdFacts, EtcdRunning, EtcdView } from "./EtcdFacts.ts"
 

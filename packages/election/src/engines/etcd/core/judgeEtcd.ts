@@ -5,11 +5,11 @@ import { dataUnread, raftReading } from "../../raft/core/raftReading.ts"
 import { namesOf } from "../../raft/core/wording.ts"
 import type { EtcdState, EtcdSurvey } from "../EtcdSurvey.ts"
 import { recovery } from "./advice.ts"
+import { doubtfulLinks, joins, withDeadLinks } from "./deadLinks.ts"
 import { type EtcdFacts, etcdFacts, type EtcdView, quotaOf } from "./EtcdFacts.ts"
 import { etcdRules } from "./etcdRules.ts"
 import { uncompared } from "./hashes.ts"
 import { learnerDifferences } from "./settings.ts"
-import { doubtfulLinks, joins, withDeadLinks } from "./silentLinks.ts"
 
 /** The reading of the cluster whose group has this name. */
 export const judgeEtcd = (group: string, survey: EtcdSurvey): EngineReading => {

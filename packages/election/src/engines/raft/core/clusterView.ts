@@ -2,8 +2,8 @@
 import type { NodeState, RaftSurvey } from "../RaftSurvey.ts"
 import { askedMember } from "./view/askedMember.ts"
 import type { ClusterView } from "./view/ClusterView.ts"
-import { leaderOf, outOfReach, withStates } from "./view/copyStates.ts"
 import { isForeign, isNode, referenceOf } from "./view/identity.ts"
+import { leaderOf, outOfReach, withStates } from "./view/replicaStates.ts"
 
 export const clusterView = <State extends NodeState>(given: RaftSurvey<State>): ClusterView<State> => {
   const answers = given.answers.map(({ first, last = first, millisBetween, origin }) => ({

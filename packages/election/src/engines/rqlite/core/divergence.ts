@@ -4,7 +4,7 @@
  */
 import type { Unchecked } from "../../../EngineReading.ts"
 import { fewOf, listed } from "../../diagnosis/core/names.ts"
-import { differingCopies, readBytesMax } from "../../raft/core/copyComparison.ts"
+import { differingReplicas, readBytesMax } from "../../raft/core/replicaComparison.ts"
 import { namesOf } from "../../raft/core/wording.ts"
 import { currentOf, type RqliteFacts, type RqliteRunning, type RqliteView } from "./RqliteFacts.ts"
 
@@ -113,7 +113,7 @@ export const differingData = (facts: RqliteFacts, part: "rows" | "values", ignor
   const partOf = (name: string | undefined) =>
     new Map([...(sound.find((reading) => reading.name === name)?.[part] ?? [])].filter(([key]) => !skipped.has(key)))
   const digests = sound.map(({ name }) => ({ name, value: JSON.stringify([...partOf(name)]) }))
-  return differingCopies(facts, digests).map(({ members, others }) => {
+  return differingReplicas(facts, digests).map(({ members, others }) => {
     const few = partOf(members[0])
     const many = partOf(others[0])
     return {

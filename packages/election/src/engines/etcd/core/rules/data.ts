@@ -1,7 +1,7 @@
 /** Members whose keys differ. etcd compares them only if it is told to. */
 import { listed } from "../../../diagnosis/core/names.ts"
 import { rule } from "../../../diagnosis/core/rule.ts"
-import { differingCopies, withWitnesses } from "../../../raft/core/copyComparison.ts"
+import { differingReplicas, withWitnesses } from "../../../raft/core/replicaComparison.ts"
 import { namesOf, reconciling } from "../../../raft/core/wording.ts"
 import type { EtcdFacts } from "../EtcdFacts.ts"
 import { comparableHashes } from "../hashes.ts"
@@ -19,7 +19,7 @@ const byRevision = ({ running }: EtcdFacts) => {
 }
 
 const byHash = (facts: EtcdFacts) =>
-  differingCopies(facts, comparableHashes(facts)).map(({ members, others }) => ({
+  differingReplicas(facts, comparableHashes(facts)).map(({ members, others }) => ({
     members,
     others,
     sign: "their keys have different hashes at the same revision"

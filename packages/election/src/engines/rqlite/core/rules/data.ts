@@ -1,7 +1,7 @@
 /** Damaged files, and databases that differ between nodes. */
 import { fewOf, listed } from "../../../diagnosis/core/names.ts"
 import { type Detection, rule } from "../../../diagnosis/core/rule.ts"
-import { withWitnesses } from "../../../raft/core/copyComparison.ts"
+import { withWitnesses } from "../../../raft/core/replicaComparison.ts"
 import { namesOf, reconciling, replacing } from "../../../raft/core/wording.ts"
 import type { RqliteState } from "../../RqliteSurvey.ts"
 import { differingComputed, differingData, oddSizes, oddSizesUnderWrites, varyingParts } from "../divergence.ts"

@@ -15,7 +15,7 @@ export interface Digest {
  * The members outside the largest group of equal digests, and that group; nothing if all are equal. Of two such groups,
  * the leader's counts.
  */
-export const differingCopies = ({ leader }: ClusterView<NodeState>, digests: ReadonlyArray<Digest>) => {
+export const differingReplicas = ({ leader }: ClusterView<NodeState>, digests: ReadonlyArray<Digest>) => {
   const weight = (same: ReadonlyArray<string>) => 2 * same.length + Number(same.includes(leader?.name ?? ""))
   const [others = [], ...odd] = [...Map.groupBy(digests, ({ value }) => value).values()]
     .map((same) => same.map(({ name }) => name))

@@ -1,7 +1,7 @@
 import { assert, it } from "vitest"
 
+import { doubtfulLinks, missesHeartbeats } from "../../../../src/engines/etcd/core/deadLinks.ts"
 import { readEtcdMetrics } from "../../../../src/engines/etcd/core/etcdMetrics.ts"
-import { doubtfulLinks, missesHeartbeats } from "../../../../src/engines/etcd/core/silentLinks.ts"
 
 const metricsOf = (id, uptimeSeconds, ...lines) =>
   readEtcdMetrics(
