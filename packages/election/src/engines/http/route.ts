@@ -2,7 +2,7 @@
  * The way to a server: through the proxy that the environment names, but never for a server on this machine or in a
  * private network.
  */
-import { isIP } from "node:net"
+import { BlockList, isIP } from "node:net"
 import process from "node:process"
 import type { ConnectionOptions } from "node:tls"
 
@@ -11,7 +11,6 @@ import { addressesOf, lookup } from "@coterie/membership/internal/sharedLookup"
 import { Duration, Effect, Exit, RcRef } from "effect"
 import type { Dispatcher, Pool } from "undici"
 
-import { isInRanges } from "./isInRanges.ts"
 import type { Undici } from "./loadUndici.ts"
 
 /** A server, and TLS towards it. */
@@ -121,4 +120,18 @@ export const isPrivateHost = (hostname: string): Effect.Effect<boolean> => {
     Effect.map((found) => found.some(({ address }) => isInRanges(address, subnets))),
     Effect.orElseSucceed(() => false)
   )
+}
+
+const familyOf = (address: string) => (isIP(address) === 6 ? "ipv6" : "ipv4")
+
+/** Whether a host is an IP address in one of the ranges, such as `10.0.0.0/8`. Entries that are no range are skipped. */
+const isInRanges = (hostname: string, ranges: ReadonlyArray<string>): boolean => {
+  const list = new BlockList()
+  for (const range of ranges) {
+    const [, start = "", bits] = /^(.+)\/(\d{1,3})$/.exec(range) ?? []
+    if (isIP(start) !== 0 && Number(bits) <= (isIP(start) === 6 ? 128 : 32))
+      list.addSubnet(start, Number(bits), familyOf(start))
+  }
+  const address = hostname.replace(/^\[(.*)\]$/, "$1")
+  return isIP(address) !== 0 && list.check(address, familyOf(address))
 }
