@@ -11,11 +11,11 @@ import { Space, problemsOf } from "./shards/Space.tsx"
 
 const Page = () => {
   const shards = useReading<ShardsReport>("v1/shards", 2000)
-  const spaces = shards.data?.spaces ?? []
-  const troubledKinds = useEntities().data?.kinds.filter(({ troubled }) => troubled.length > 0) ?? []
-  const problemCount = spaces.flatMap(problemsOf).length + troubledKinds.length
+  const kinds = shards.data?.spaces ?? []
+  const kindsWithProblems = useEntities().data?.kinds.filter(({ troubled }) => troubled.length > 0) ?? []
+  const problemCount = kinds.flatMap(problemsOf).length + kindsWithProblems.length
   const isCoordinated = shards.failure === undefined || shards.failure.status === 0
-  const isSettled = spaces.every((space) => space.isSettled)
+  const isSettled = kinds.every((kind) => kind.isSettled)
   const [tone, headline] = !isCoordinated
     ? (["warn", "No coordinator answers"] as const)
     : problemCount > 0
@@ -29,7 +29,7 @@ const Page = () => {
   return (
     <Frame subject="shards" server="The program" pulse={shards} alarm={tone === "warn" ? headline : undefined}>
       <Guarded>
-        {spaces.length === 0 ? (
+        {kinds.length === 0 ? (
           <Card title="Shards" from={shards}>
             <Empty>No process has reported shards yet.</Empty>
           </Card>
@@ -41,8 +41,8 @@ const Page = () => {
             problems={[]}
           />
         )}
-        {spaces.map((space) => (
-          <Space key={space.name} space={space} from={shards} />
+        {kinds.map((kind) => (
+          <Space key={kind.name} space={kind} from={shards} />
         ))}
       </Guarded>
     </Frame>

@@ -53,14 +53,14 @@ const pollMillis = 200
 const renewalMillisOf = ({ ttlMillis }: Lease): number => Math.max(2000, 0.6 * ttlMillis)
 
 /**
- * Reads the status of the job with this lease. It waits up to `patience` for a slow store, and to see the lease of a
- * run without an outcome renewed.
+ * Reads the status of the job with this lease. It waits up to `timeout` for a slow store, and to see the lease of a run
+ * without an outcome renewed.
  */
 export const readJobStatus = Effect.fnUntraced(function* (
   name: string,
-  patience: Duration.Duration
+  timeout: Duration.Duration
 ): Effect.fn.Return<JobStatus, LeaseStoreError, LeaseStore> {
-  const endMillis = (yield* monotonicMillis) + Duration.toMillis(patience)
+  const endMillis = (yield* monotonicMillis) + Duration.toMillis(timeout)
   let first: { readonly lease: Lease; readonly atMillis: number } | undefined
   for (;;) {
     const atMillis = yield* monotonicMillis

@@ -28,10 +28,10 @@ interface FrameProps {
 /** The page. */
 export const Frame = ({ alarm, children, navigation, pulse, server, subject, tools }: FrameProps) => {
   const isAnswered = pulse.failure !== undefined && ![0, 500].includes(pulse.failure.status)
-  const isSilent = !isAnswered && isStale(pulse, tick.value)
+  const isUnreachable = !isAnswered && isStale(pulse, tick.value)
   const age = pulse.atMs === undefined ? undefined : duration(tick.value - pulse.atMs)
   useEffect(keepFocus, [])
-  useTitle([isSilent ? "No answer" : alarm, subject, "Coterie"].filter(Boolean).join(" · "))
+  useTitle([isUnreachable ? "No answer" : alarm, subject, "Coterie"].filter(Boolean).join(" · "))
   return (
     <>
       <header class="top">
@@ -43,14 +43,14 @@ export const Frame = ({ alarm, children, navigation, pulse, server, subject, too
           {navigation}
           <div class="tools">
             {age !== undefined &&
-              (isSilent || isAnswered ? <State tone="warn">{age} old</State> : <span class="live">Live</span>)}
+              (isUnreachable || isAnswered ? <State tone="warn">{age} old</State> : <span class="live">Live</span>)}
             {tools}
             <ThemeButton />
           </div>
         </div>
       </header>
-      <main class={isSilent ? "silent" : undefined}>
-        {isSilent && (
+      <main class={isUnreachable ? "unreachable" : undefined}>
+        {isUnreachable && (
           <div class="banner" role="alert">
             <Icon tone="bad" />
             <p>

@@ -10,10 +10,10 @@ import { Table } from "../parts/Table.tsx"
 export const useEntities = (): Reading<EntitiesReport> => useReading<EntitiesReport>("v1/entities", 3000)
 
 /** Nothing for a kind without entities. */
-export const Entities = ({ space }: { readonly space: string }) => {
+export const Entities = ({ kindName }: { readonly kindName: string }) => {
   const { data, failure } = useEntities()
-  const kind = data?.kinds.find(({ name }) => name === space)
-  const unread = data?.unread.filter((one) => one.space === space) ?? []
+  const kind = data?.kinds.find(({ name }) => name === kindName)
+  const unread = data?.unread.filter((one) => one.space === kindName) ?? []
   if (kind === undefined && unread.length === 0) return null
   const count = kind === undefined ? 0 : kind.stuck + kind.failing
   return (
@@ -40,7 +40,7 @@ export const Entities = ({ space }: { readonly space: string }) => {
       )}
       {kind !== undefined && count > 0 && (
         <Table
-          of={`stuck or failing keys of ${space}`}
+          of={`stuck or failing keys of ${kindName}`}
           rows={kind.troubled}
           keyOf={(entity) => String(kind.troubled.indexOf(entity))}
           textOf={({ key }) => key}

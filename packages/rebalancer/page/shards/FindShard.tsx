@@ -7,7 +7,7 @@ import { millis, sentence } from "../parts/format.ts"
 import { Note } from "../parts/marks.tsx"
 
 interface FindShardProps {
-  readonly space: string
+  readonly kindName: string
   /** How many shards it has. */
   readonly count: number
   readonly wanted: string
@@ -19,10 +19,10 @@ const queryOf = (text: string): Record<string, string> =>
   /^\d+$/.test(text) ? { shard: text } : { key: text.replace(/^"(\d+)"$/, "$1") }
 
 /** A search field and its answer. */
-export const FindShard = ({ count, onWanted, space, wanted }: FindShardProps) => {
+export const FindShard = ({ count, kindName, onWanted, wanted }: FindShardProps) => {
   const [typed, setTyped] = useState(wanted)
   useEffect(() => setTyped(wanted), [wanted])
-  const query = new URLSearchParams({ space, ...queryOf(wanted) }).toString()
+  const query = new URLSearchParams({ space: kindName, ...queryOf(wanted) }).toString()
   const isTooLarge = Number(queryOf(wanted)["shard"]) >= count
   const { data, failure } = useReading<ShardReport>(wanted === "" || isTooLarge ? undefined : `v1/shard?${query}`)
   return (
@@ -30,7 +30,7 @@ export const FindShard = ({ count, onWanted, space, wanted }: FindShardProps) =>
       <h3>Why is it there?</h3>
       <input
         type="search"
-        aria-label={`Find a shard of ${space} by its number or a key`}
+        aria-label={`Find a shard of ${kindName} by its number or a key`}
         placeholder="A shard's number, or a key; then Enter"
         value={typed}
         onInput={({ currentTarget }) => setTyped(currentTarget.value)}
@@ -39,7 +39,7 @@ export const FindShard = ({ count, onWanted, space, wanted }: FindShardProps) =>
       <div class="answer">
         {isTooLarge && (
           <Note tone="warn">
-            {space} has the shards 0 to {count - 1}. To look a number up as a key, put it in double quotes.
+            {kindName} has the shards 0 to {count - 1}. To look a number up as a key, put it in double quotes.
           </Note>
         )}
         {failure !== undefined && <Note tone="warn">Could not look it up: {sentence(failure.message)}</Note>}

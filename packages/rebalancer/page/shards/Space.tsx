@@ -17,41 +17,41 @@ type Process = ShardSpace["processes"][number]
 /** Up to this number of shards, each has a tile. */
 const tilesMax = 256
 
-/** One card. `from` is the reading that the space came from. */
-export const Space = ({ from, space }: { readonly space: ShardSpace; readonly from: Reading<unknown> }) => {
+/** One card. `from` is the reading that the kind came from. */
+export const Space = ({ from, space: kind }: { readonly space: ShardSpace; readonly from: Reading<unknown> }) => {
   const [wanted, setWanted] = useState("")
-  const path = `v1/shards/${encodeURIComponent(space.name)}?limit=${tilesMax}`
-  const listed = useReading<ShardListReport>(space.shards <= tilesMax ? path : undefined)
+  const path = `v1/shards/${encodeURIComponent(kind.name)}?limit=${tilesMax}`
+  const listed = useReading<ShardListReport>(kind.shards <= tilesMax ? path : undefined)
   // Counts and tiles must be of the same moment.
   const current = listed.data
-  const shown = current?.space ?? space
+  const shown = current?.space ?? kind
   return (
     <Card
       title={
         <>
-          Shards of <Name>{space.name}</Name>
+          Shards of <Name>{kind.name}</Name>
         </>
       }
-      about={describeSpace(shown)}
+      about={describeKind(shown)}
       from={listed.data === undefined ? from : listed}
     >
-      <Problems space={shown} />
+      <Problems kind={shown} />
       <Table
-        of={`processes of ${space.name}`}
+        of={`processes of ${kind.name}`}
         rows={shown.processes.toSorted((a, b) => byName(a.node, b.node))}
         keyOf={({ node }) => node}
         columns={columnsOf(shown, current?.shards, (shard) => setWanted(String(shard)))}
       />
-      <Entities space={space.name} />
+      <Entities kindName={kind.name} />
       <div class="halves">
-        <Arrivals space={shown} />
-        <FindShard space={space.name} count={space.shards} wanted={wanted} onWanted={setWanted} />
+        <Arrivals kind={shown} />
+        <FindShard kindName={kind.name} count={kind.shards} wanted={wanted} onWanted={setWanted} />
       </div>
     </Card>
   )
 }
 
-const describeSpace = ({ copies, isSettled, moving, processes, shards, unowned }: ShardSpace): string =>
+const describeKind = ({ copies, isSettled, moving, processes, shards, unowned }: ShardSpace): string =>
   [
     `${unowned > 0 ? `${whole(shards - unowned)} of ` : ""}${counted(shards, "shard")} on ${counted(processes.length, "process", "processes")}`,
     ...(copies === undefined || copies.standbys === 0 ? [] : [`${counted(copies.standbys, "standby")} each`]),
@@ -203,8 +203,8 @@ export const problemsOf = ({ collectingMs, copies, failing, name, unowned }: Sha
   )
 ]
 
-const Problems = ({ space }: { readonly space: ShardSpace }) => {
-  const { collectingMs, copies } = space
+const Problems = ({ kind }: { readonly kind: ShardSpace }) => {
+  const { collectingMs, copies } = kind
   return (
     <>
       {collectingMs !== undefined && (
@@ -214,7 +214,7 @@ const Problems = ({ space }: { readonly space: ShardSpace }) => {
           processes to others.
         </Note>
       )}
-      {problemsOf(space).map((problem) => (
+      {problemsOf(kind).map((problem) => (
         <Note key={problem} tone="warn">
           {sentence(problem)}
         </Note>
@@ -227,12 +227,12 @@ const Problems = ({ space }: { readonly space: ShardSpace }) => {
 }
 
 /** "Shard 3 went to process b", "12 shards (1, 2, 3, …) of rooms have no owner". */
-export const describeArrival = ({ count, owner, shards }: ShardSpace["arrivals"][number], space?: string): string =>
+export const describeArrival = ({ count, owner, shards }: ShardSpace["arrivals"][number], kind?: string): string =>
   [
     count > 4
       ? `${whole(count)} shards (${shards.slice(0, 3).join(", ")}, …)`
       : `${count === 1 ? "Shard" : "Shards"} ${shards.join(", ")}`,
-    ...(space === undefined ? [] : [`of ${space}`]),
+    ...(kind === undefined ? [] : [`of ${kind}`]),
     owner === undefined ? `${count === 1 ? "has" : "have"} no owner` : `went to process ${owner}`
   ].join(" ")
 
@@ -240,11 +240,11 @@ export const describeArrival = ({ count, owner, shards }: ShardSpace["arrivals"]
 export const movesOf = ({ arrivals }: ShardSpace): ShardSpace["arrivals"] =>
   arrivals.filter(({ reason }) => reason !== foundInPlace)
 
-const Arrivals = ({ space }: { readonly space: ShardSpace }) => (
+const Arrivals = ({ kind }: { readonly kind: ShardSpace }) => (
   <div>
     <h3>Latest moves</h3>
     <ul class="log">
-      {space.copies?.moves.slice(0, 5).map(({ from, shard, state, to, waitedMs }) => (
+      {kind.copies?.moves.slice(0, 5).map(({ from, shard, state, to, waitedMs }) => (
         <li key={`moving ${shard}`}>
           <span class="when">now</span>
           <span>
@@ -255,7 +255,7 @@ const Arrivals = ({ space }: { readonly space: ShardSpace }) => (
           </span>
         </li>
       ))}
-      {movesOf(space)
+      {movesOf(kind)
         .slice(0, 5)
         .map((arrival) => (
           <li key={`${arrival.owner} ${arrival.shards.join()}`}>
@@ -265,7 +265,7 @@ const Arrivals = ({ space }: { readonly space: ShardSpace }) => (
             </span>
           </li>
         ))}
-      {movesOf(space).length === 0 && <li class="why">Nothing has moved under this coordinator.</li>}
+      {movesOf(kind).length === 0 && <li class="why">Nothing has moved under this coordinator.</li>}
     </ul>
   </div>
 )

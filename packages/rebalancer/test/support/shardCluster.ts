@@ -4,7 +4,7 @@ import type { ClusterSnapshot } from "../../src/planner/core/model/snapshot.ts"
 import { planShards } from "../../src/planner/core/planShards.ts"
 import { startCoordinator, stepCoordinator } from "../../src/shards/coordinator/core/coordinator.ts"
 import type { CoordinatorEvent, ShardDecisions } from "../../src/shards/coordinator/core/coordinatorState.ts"
-import type { Answer, SpaceSettings } from "../../src/shards/core/messages.ts"
+import type { Answer, KindSettings } from "../../src/shards/core/messages.ts"
 import { hostDeadlineMillis, startHost, stepHost } from "../../src/shards/host/core/host.ts"
 import type { HostEffect, HostEvent, HostOptions } from "../../src/shards/host/core/hostState.ts"
 
@@ -12,7 +12,7 @@ const timing = { intervalMillis: 1000, leaseMillis: 7500, waitMillis: 7500 }
 
 const planByNumber = (snapshot: ClusterSnapshot): Plan => planShards(snapshot, { maxMoves: Infinity })
 
-export const makeCluster = (settings: Partial<SpaceSettings> = {}, planner = planByNumber) => {
+export const makeCluster = (settings: Partial<KindSettings> = {}, planner = planByNumber) => {
   const space = { name: "rooms", shards: 12, ...settings }
   const hosts = new Map<string, ReturnType<typeof startHost>>()
   const effects: Array<HostEffect & { readonly node: string }> = []

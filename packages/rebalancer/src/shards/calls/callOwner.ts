@@ -135,11 +135,11 @@ const pauseMillis = { first: 5, factor: 1.5, longest: 200 }
 const openBytesMax = 256 * 1024 * 1024
 
 /** With its attributes built in: `Metric.withAttributes` makes a context at each update. */
-const callsMade = (space: string, outcome: string) =>
+const callsMade = (kind: string, outcome: string) =>
   Metric.counter("shards_calls_total", {
     description: "Calls that this process made, by outcome: answered, failed, notRun or unknown",
     incremental: true,
-    attributes: { space, outcome }
+    attributes: { space: kind, outcome }
   })
 
 /** A caller. When the scope closes, it ends the open calls at once. */

@@ -12,8 +12,8 @@ import { makeOutboundConnection, type OutboundConnection } from "./outboundConne
 export interface PoolUser {
   /** Of its membership. */
   readonly streams: PeerStreams
-  /** How long an owner may be silent before its calls are given up, in ms. */
-  readonly silenceMillis: number
+  /** How long an owner may send nothing before its calls are given up, in ms. */
+  readonly idleTimeoutMillis: number
 }
 
 /** How long a failure to connect is the reply to further calls, in ms. */
@@ -58,8 +58,8 @@ export const makeConnectionPool = Effect.gen(function* () {
     link.connection.retire(reply)
   }
 
-  const open = ({ silenceMillis, streams }: PoolUser, owner: NodeId, address: string): Link => {
-    const connection = makeOutboundConnection({ clock, silenceMillis })
+  const open = ({ idleTimeoutMillis, streams }: PoolUser, owner: NodeId, address: string): Link => {
+    const connection = makeOutboundConnection({ clock, idleTimeoutMillis })
     const link: Link = { owner, keyId: streams.keyId(), connection, failure: undefined }
     for (const [other, known] of links) if (!known.some(isCurrent)) links.delete(other)
     links.set(address, [...(links.get(address) ?? []).filter(isCurrent), link])

@@ -1,6 +1,6 @@
 /**
- * One end of a connection for calls: it sends frames in batches, reads frames, and notices when the other end has gone
- * silent.
+ * One end of a connection for calls: it sends frames in batches, reads frames, and notices when the other end stops
+ * responding.
  */
 import { nextTick } from "node:process"
 import type { Duplex } from "node:stream"
@@ -52,28 +52,28 @@ const frameBytesMax = 32 * 1024 * 1024
 
 const pingMillis = 1000
 
-/** Takes over a stream. It is closed when nothing has arrived for `silenceMillis`. */
+/** Takes over a stream. It is closed when nothing has arrived for `idleTimeoutMillis`. */
 export const makeFramedStream = (
   stream: Duplex,
-  { clock, silenceMillis }: { readonly clock: Clock.Clock; readonly silenceMillis: number },
+  { clock, idleTimeoutMillis }: { readonly clock: Clock.Clock; readonly idleTimeoutMillis: number },
   listener: FrameListener
 ): FramedStream => {
   const writer = makeWriter(stream, listener.onDrain)
   const read = makeReader(listener.onFrame)
   let detail = "the connection was closed"
-  // Counted in rings, not read from the clock: a stall of this process is not silence of the other.
-  let silentMillis = 0
+  // Counted in alarms, not read from the clock, so that a stall of this process does not count against the peer.
+  let idleMillis = 0
   const alarm = makeAlarm(clock, () => {
-    silentMillis += pingMillis
-    if (silentMillis > silenceMillis + pingMillis)
-      return void stream.destroy(new Error(`nothing arrived for ${Math.round(silenceMillis / 1000)} s`))
+    idleMillis += pingMillis
+    if (idleMillis > idleTimeoutMillis + pingMillis)
+      return void stream.destroy(new Error(`nothing arrived for ${Math.round(idleTimeoutMillis / 1000)} s`))
     if (!writer.isBackedUp()) writer.send({ _tag: "Ping" })
     alarm.setIn(pingMillis)
   })
   alarm.setIn(pingMillis)
 
   stream.on("data", (chunk: Buffer) => {
-    silentMillis = 0
+    idleMillis = 0
     try {
       read(chunk)
     } catch (thrown) {

@@ -41,7 +41,7 @@ const withdraw = (open: OpenCalls, id: number): boolean => {
 }
 
 /** Generous, because a caller that only stood still would learn nothing about the calls that it writes next. */
-const silenceMillis = 60_000
+const idleTimeoutMillis = 60_000
 
 const stopped: NoAnswer = { _tag: "Unknown", code: "ownerLost", detail: "the owner stopped during the call" }
 
@@ -81,7 +81,7 @@ export const serveConnection = (
 
   const stream = makeFramedStream(
     duplex,
-    { clock, silenceMillis },
+    { clock, idleTimeoutMillis },
     {
       onFrame: (frame) => {
         if (frame._tag === "Call" && !isLeaving) call(frame)

@@ -11,7 +11,7 @@ import { switchAccount } from "./computeTime.ts"
 import type { Abort, Handler, HandlerRun } from "./handlers.ts"
 
 /** A call that may wait this long is never refused for the time that it would take. */
-export const patientMillis = 60_000
+export const longWaitMillis = 60_000
 
 /** Above this many open calls, a shard keeps its last places for the keys that have fewer calls waiting than this. */
 const crowded = { open: 18_000, waiting: 10 }
@@ -106,7 +106,7 @@ export class KeyQueues {
     this.#held.set(key, queue)
     const { backlog, waiting } = queue
     const method = methodOf?.(asked)
-    const mayBeLate = method !== undefined && attempt.waitMillis < patientMillis
+    const mayBeLate = method !== undefined && attempt.waitMillis < longWaitMillis
     const isCrowdedOut = isCrowding(open, waiting.size)
     if (isCrowdedOut || (mayBeLate && waiting.size > 0 && backlog.millisUntilEndOf(method) > attempt.waitMillis)) {
       if (mayBeLate) backlog.refuse(method, monotonicMillisOf(clock))

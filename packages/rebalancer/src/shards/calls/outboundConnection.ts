@@ -58,10 +58,10 @@ const cancelledMax = 2 ** 30
 
 const closed: NoAnswer = { _tag: "Retry", code: "unreachable", detail: "the owner closed the connection" }
 
-/** A connection that is not open yet. It breaks when the owner has been silent for `silenceMillis`. */
+/** A connection that is not open yet. It breaks when the owner has sent nothing for `idleTimeoutMillis`. */
 export const makeOutboundConnection = (timing: {
   readonly clock: Clock.Clock
-  readonly silenceMillis: number
+  readonly idleTimeoutMillis: number
 }): OutboundConnection => {
   const connection: Connection = {
     waiting: new Set(),

@@ -27,7 +27,7 @@ export const makeOwnerLookup = Effect.fnUntraced(function* (table: OwnerTable) {
   )
   yield* note
 
-  const look = (shard: number): ShardOwner | undefined => {
+  const findOwner = (shard: number): ShardOwner | undefined => {
     const owner = ownerOf(table, shard)
     return owner && { shard, owner: owner.node, address: addresses.get(owner.node), token: owner.token }
   }
@@ -36,7 +36,7 @@ export const makeOwnerLookup = Effect.fnUntraced(function* (table: OwnerTable) {
       known = table.known
       found = []
     }
-    return (found[shard] ??= look(shard))
+    return (found[shard] ??= findOwner(shard))
   }
   return { ownerOfShard, addressOf: (node: NodeId) => addresses.get(node) }
 })

@@ -13,7 +13,7 @@ export interface RoutedShards {
   /** Brings a call to its shard in this process. */
   readonly deliver: Send
   readonly addressOf: (node: NodeId) => string | undefined
-  /** An owner that is silent for this long has lost its shards, in ms. */
+  /** An owner that is unreachable for this long has lost its shards, in ms. */
   readonly leaseMillis: number
 }
 
@@ -23,7 +23,7 @@ export const routeCalls = Effect.fnUntraced(function* ({ deliver, leaseMillis, n
   const { streams } = yield* PeerCalls
   const local = makeCallQueue(deliver)
   const byMessage = yield* useMessageCalls(name, deliver)
-  const byStream = streams && (yield* usePort({ name, streams, deliver, silenceMillis: leaseMillis }))
+  const byStream = streams && (yield* usePort({ name, streams, deliver, idleTimeoutMillis: leaseMillis }))
 
   const sendTo = (node: NodeId): Send =>
     node === self ? local.send : (byStream?.connect(node, addressOf(node) ?? node) ?? byMessage.sendTo(node))

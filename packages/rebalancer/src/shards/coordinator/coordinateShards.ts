@@ -42,7 +42,7 @@ export interface ShardCoordinator {
 interface Leadership {
   readonly lease: LeaderLease["Service"]
   readonly state: CoordinatorState
-  readonly plan: PlanSpace
+  readonly plan: PlanKind
   /** Stores the record of hosts, and then tells the core. It does not wait for that. */
   readonly record: (hosts: string | undefined) => Effect.Effect<unknown>
   /** Completes with the term of a host that still obeys a coordinator which the election has forgotten. */
@@ -118,7 +118,7 @@ export const coordinateShards = Effect.fnUntraced(function* (
     const known = latest !== undefined && isContinuedBy(latest, lease) ? latest.state : undefined
     const state = known ?? startCoordinator({ ...taken, id: yield* drawId, timing }, yield* nowMillis)
     const outranked = yield* Deferred.make<number>()
-    const plan = yield* makeSpacePlanner
+    const plan = yield* makeKindPlanner
     const writes = yield* Scope.fork(yield* Effect.scope)
     const record = (hosts: string | undefined) =>
       Effect.forkIn(Effect.andThen(recordHosts(hosts), driver.apply({ _tag: "Recorded" })), writes)
@@ -180,13 +180,13 @@ const isLeaseValid = (lease: LeaderLease["Service"] | undefined): Effect.Effect<
  */
 const plannerSettings = { maxMoves: Number.POSITIVE_INFINITY, rest: 0 }
 
-type PlanSpace = (name: string, snapshot: ClusterSnapshot) => Effect.Effect<Plan>
+type PlanKind = (name: string, snapshot: ClusterSnapshot) => Effect.Effect<Plan>
 
 /**
- * Plans with the `Planner` that the layer was given, or else with one planner for each space, until the scope closes.
- * Such a planner remembers the loads of its space, so that noise moves nothing.
+ * Plans with the `Planner` that the layer was given, or else with one planner for each kind, until the scope closes.
+ * Such a planner remembers the loads of its kind, so that noise moves nothing.
  */
-const makeSpacePlanner = Effect.gen(function* () {
+const makeKindPlanner = Effect.gen(function* () {
   const given = Option.getOrUndefined(yield* Effect.serviceOption(Planner))
   const scope = yield* Effect.scope
   const planners = new Map<string, Planner["Service"]>()
@@ -195,7 +195,7 @@ const makeSpacePlanner = Effect.gen(function* () {
     planners.set(name, planner)
     return planner
   })
-  const plan: PlanSpace = (name, snapshot) =>
+  const plan: PlanKind = (name, snapshot) =>
     plannerOf(name).pipe(
       Effect.flatMap((planner) => planner.plan(snapshot)),
       Effect.catchCause((cause) =>

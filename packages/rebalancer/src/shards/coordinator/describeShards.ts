@@ -12,12 +12,12 @@ import {
   type ShardWanted
 } from "../model/shardReports.ts"
 import type { CoordinatorState } from "./core/coordinatorState.ts"
-import { describeSpace, type HostStanding, listShards, type ShardStanding } from "./core/describeSpace.ts"
+import { describeKind, type HostStanding, listShards, type ShardStanding } from "./core/describeKind.ts"
 import { explainShard, reasonOf } from "./core/explainShard.ts"
+import type { KindState } from "./core/kindState.ts"
 import { isFailing } from "./core/probation.ts"
-import type { Space } from "./core/space.ts"
 import { copiesAt, describeCopies, describeHostCopies } from "./core/standbys/describeCopies.ts"
-import { isStateful } from "./core/standbys/shardSetCopies.ts"
+import { isStateful } from "./core/standbys/kindCopies.ts"
 
 export const describeShards = (
   state: CoordinatorState,
@@ -28,7 +28,7 @@ export const describeShards = (
     case "Spaces":
       return Result.succeed({
         _tag: "Spaces",
-        spaces: namesOf(state).flatMap((name) => spaceOf(state, name, nowMillis) ?? [])
+        spaces: namesOf(state).flatMap((name) => summaryOf(state, name, nowMillis) ?? [])
       })
     case "List":
       return list(state, question.selection, nowMillis)
@@ -37,16 +37,16 @@ export const describeShards = (
   }
 }
 
-const namesOf = ({ spaces }: CoordinatorState): ReadonlyArray<string> =>
-  [...spaces].filter(([, { isRemoved }]) => !isRemoved).map(([name]) => name)
+const namesOf = ({ kinds }: CoordinatorState): ReadonlyArray<string> =>
+  [...kinds].filter(([, { isRemoved }]) => !isRemoved).map(([name]) => name)
 
-const spaceOf = (state: CoordinatorState, name: string, nowMillis: number): ShardSpace | undefined => {
-  const standing = describeSpace(state, name, nowMillis)
-  const known = state.spaces.get(name)
+const summaryOf = (state: CoordinatorState, name: string, nowMillis: number): ShardSpace | undefined => {
+  const standing = describeKind(state, name, nowMillis)
+  const known = state.kinds.get(name)
   if (standing === undefined || known === undefined) return undefined
-  const { failing, failingCount, hosts, ...space } = standing
+  const { failing, failingCount, hosts, ...figures } = standing
   return {
-    ...space,
+    ...figures,
     processes: hosts
       .map((host) => processOf(state, known, host, nowMillis))
       .toSorted((one, other) => (one.node < other.node ? -1 : 1)),
@@ -58,16 +58,16 @@ const spaceOf = (state: CoordinatorState, name: string, nowMillis: number): Shar
 
 const processOf = (
   state: CoordinatorState,
-  space: Space,
+  kind: KindState,
   { run, ...standing }: HostStanding,
   nowMillis: number
 ): ShardSpace["processes"][number] => {
-  const host = space.hosts.get(run)
+  const host = kind.hosts.get(run)
   const recentCalls = host?.report?.recentCalls
-  const copies = host && isStateful(space) ? describeHostCopies(state, space, host, nowMillis) : undefined
+  const copies = host && isStateful(kind) ? describeHostCopies(state, kind, host, nowMillis) : undefined
   return {
     ...standing,
-    ...(host && isFailing(space, host) && { isFailing: true }),
+    ...(host && isFailing(kind, host) && { isFailing: true }),
     ...(recentCalls && { recentCalls }),
     ...(host?.zone === undefined ? {} : { zone: host.zone }),
     ...(copies && { copies })
@@ -80,9 +80,9 @@ const placesAt = (
   name: string,
   nowMillis: number
 ): ((standing: ShardStanding) => ShardPlace) => {
-  const space = state.spaces.get(name)
-  if (space === undefined || !isStateful(space)) return placeOf
-  const copiesOf = copiesAt(state, space, nowMillis)
+  const kind = state.kinds.get(name)
+  if (kind === undefined || !isStateful(kind)) return placeOf
+  const copiesOf = copiesAt(state, kind, nowMillis)
   return (standing) => ({ ...placeOf(standing), copies: copiesOf(standing.shard) })
 }
 
@@ -131,18 +131,18 @@ const list = (
   { from, limit, order, space: name }: ShardSelection,
   nowMillis: number
 ): Result.Result<DirectoryAnswer, ShardsUnknown> => {
-  const space = spaceOf(state, name, nowMillis)
-  if (space === undefined) return unknown(state, name)
+  const kind = summaryOf(state, name, nowMillis)
+  if (kind === undefined) return unknown(state, name)
   const shards = listShards(state, name, nowMillis)
   const sorted =
     order === "number"
       ? shards
       : order === "newest"
         ? shards.toSorted((one, other) => one.ageMillis - other.ageMillis)
-        : sortByHeat(shards, space)
+        : sortByHeat(shards, kind)
   return Result.succeed({
     _tag: "Listed",
-    listed: { space, shards: sorted.slice(from, from + limit).map(placesAt(state, name, nowMillis)) }
+    listed: { space: kind, shards: sorted.slice(from, from + limit).map(placesAt(state, name, nowMillis)) }
   })
 }
 
@@ -163,16 +163,16 @@ const sortByHeat = (
 
 const explain = (
   state: CoordinatorState,
-  { space: wantedSpace, which }: ShardWanted,
+  { space: wantedKind, which }: ShardWanted,
   nowMillis: number
 ): Result.Result<DirectoryAnswer, ShardsUnknown> => {
   const names = namesOf(state)
-  if (wantedSpace === undefined && names.length > 1)
+  if (wantedKind === undefined && names.length > 1)
     return Result.fail(new ShardsUnknown({ detail: `say which shards you mean: ${names.join(", ")}` }))
-  const name = wantedSpace ?? names[0] ?? ""
-  const space = state.spaces.get(name)
-  if (space === undefined) return unknown(state, name)
-  const { shards } = space.settings
+  const name = wantedKind ?? names[0] ?? ""
+  const kind = state.kinds.get(name)
+  if (kind === undefined) return unknown(state, name)
+  const { shards } = kind.settings
   const shard = "key" in which ? shardOfKey(which.key, shards) : which.shard
   const explained = explainShard(state, { space: name, shard }, nowMillis)
   if (explained === undefined)
@@ -203,12 +203,12 @@ const placeOf = (standing: ShardStanding): ShardPlace => {
 const whyUnowned = ({ cause }: ShardStanding): string =>
   cause === "first" ? "no process has reported it to this coordinator" : "it has no owner"
 
-const unknown = ({ spaces }: CoordinatorState, name: string) =>
+const unknown = ({ kinds }: CoordinatorState, name: string) =>
   Result.fail(
     new ShardsUnknown({
       detail:
-        spaces.size === 0
+        kinds.size === 0
           ? "no process runs shards, or none has reported to this coordinator yet"
-          : `no process runs shards called ${name}; there are ${[...spaces.keys()].join(", ")}`
+          : `no process runs shards called ${name}; there are ${[...kinds.keys()].join(", ")}`
     })
   )

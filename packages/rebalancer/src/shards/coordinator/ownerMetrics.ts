@@ -2,7 +2,7 @@
 import { type Context, Effect, Metric } from "effect"
 
 import type { CoordinatorState } from "./core/coordinatorState.ts"
-import type { Space } from "./core/space.ts"
+import type { KindState } from "./core/kindState.ts"
 
 const withoutOwner = Metric.gauge("shards_without_owner", {
   description: "Shards that no process owns; reported by the coordinator."
@@ -21,9 +21,9 @@ export const reportOwners = (state: () => CoordinatorState | undefined): Effect.
       const reportUnowned = reporter(withoutOwner, ({ unowned }) => unowned, context)
       const reportExposed = reporter(withoutWarmStandby, ({ copies }) => copies?.withoutWarmStandby, context)
       return (result) => {
-        const spaces = state()?.spaces
-        reportUnowned(spaces)
-        reportExposed(spaces)
+        const kinds = state()?.kinds
+        reportUnowned(kinds)
+        reportExposed(kinds)
         return result
       }
     })
@@ -31,21 +31,21 @@ export const reportOwners = (state: () => CoordinatorState | undefined): Effect.
 
 const reporter = (
   gauge: Metric.Gauge<number>,
-  figureOf: (space: Space) => number | undefined,
+  figureOf: (kind: KindState) => number | undefined,
   context: Context.Context<never>
 ) => {
   const reported = new Map<string, number>()
-  return (spaces: ReadonlyMap<string, Space> | undefined): void => {
-    for (const [name, space] of spaces ?? []) {
-      const figure = space.isRemoved ? undefined : figureOf(space)
+  return (kinds: ReadonlyMap<string, KindState> | undefined): void => {
+    for (const [name, kind] of kinds ?? []) {
+      const figure = kind.isRemoved ? undefined : figureOf(kind)
       if (figure === undefined || reported.get(name) === figure) continue
       reported.set(name, figure)
       Metric.withAttributes(gauge, { space: name }).updateUnsafe(figure, context)
     }
-    for (const space of reported.keys()) {
-      if (spaces?.get(space)?.isRemoved === false) continue
-      reported.delete(space)
-      Metric.removeUnsafe(Metric.withAttributes(gauge, { space }), context)
+    for (const name of reported.keys()) {
+      if (kinds?.get(name)?.isRemoved === false) continue
+      reported.delete(name)
+      Metric.removeUnsafe(Metric.withAttributes(gauge, { space: name }), context)
     }
   }
 }

@@ -6,7 +6,7 @@
  * repair.
  */
 
-/** The most shards that a space with state may have: its lists must fit into one message beside the leases. */
+/** The most shards that a kind with state may have: its lists must fit into one message beside the leases. */
 export const statefulShardsMax = 4096
 
 /** How far a copy has come. `behind` and `warm` ones answer reads; a `failing` one could not be loaded so far. */

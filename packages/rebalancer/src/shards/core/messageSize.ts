@@ -4,6 +4,6 @@ import { tokenDigits } from "./fencingToken.ts"
 /** Bytes for one long list. */
 export const listBytesMax = 24_000
 
-/** How many shards with their tokens fit into a list, of a space with so many shards. */
+/** How many shards with their tokens fit into a list, given the number of shards of the kind. */
 export const tokensPerList = (shards: number, term: number): number =>
   Math.floor(listBytesMax / (String(shards).length + tokenDigits(term) + 2))

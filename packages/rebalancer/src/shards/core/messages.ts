@@ -10,8 +10,8 @@ import type { CopiesReport, HostCopies } from "./copyMessages.ts"
 /** Shards with their fencing tokens in one flat list: `[shard, token, shard, token, ...]`. */
 export type TokenList = ReadonlyArray<number>
 
-/** What all processes of a space must agree on, and how the coordinator is to treat it. */
-export interface SpaceSettings {
+/** What all processes of a kind must agree on, and how the coordinator is to treat it. */
+export interface KindSettings {
   readonly name: string
   /** Number of shards; ids are 0 to `shards - 1`. A host with another number is refused. */
   readonly shards: number
@@ -118,7 +118,7 @@ export type Deaths = ReadonlyArray<readonly [shard: number, count: number, heldM
 
 /** A host asks to keep its shards. Sent every interval, and at once when the coordinator asks or a shard ended. */
 export interface Renewal {
-  readonly space: SpaceSettings
+  readonly space: KindSettings
   /** This process start: no other has the name, not even of the same node. */
   readonly run: string
   /** The name under which its process can be proven dead. */
@@ -244,7 +244,7 @@ export interface Leases {
 
 /** Why a host gets no shards. */
 export type RefusalReason =
-  /** The space has another number of shards at the hosts that were there first. */
+  /** The kind has another number of shards at the hosts that were there first. */
   { readonly _tag: "OtherCount"; readonly shards: number; readonly expected: number }
 
 /** The coordinator does not serve this host; it asks again every interval. */
@@ -278,7 +278,7 @@ export interface EndedRuns {
   readonly stopped: ReadonlyArray<string>
 }
 
-/** The coordinator wants a process to renew all its spaces at once; it also tells who coordinates. */
+/** The coordinator wants a process to renew all its kinds at once; it also tells who coordinates. */
 export interface Ask {
   readonly term: number
   /**

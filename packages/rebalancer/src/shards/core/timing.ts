@@ -9,7 +9,7 @@ export interface ShardTiming {
   readonly intervalMillis: number
   /** How long a lease lasts from the renewal that asked for it. */
   readonly leaseMillis: number
-  /** How long the coordinator waits before it takes a silent host's shards: at least the lease. */
+  /** How long the coordinator waits before it takes an unreachable host's shards: at least the lease. */
   readonly waitMillis: number
 }
 

@@ -1,7 +1,7 @@
 /** Reading flat lists of shards with tokens. */
 import type { TokenList } from "./messages.ts"
 
-/** Visits each shard of a list with its token. A shard that the space does not have is passed over. */
+/** Visits each shard of a list with its token. A shard that the kind does not have is skipped. */
 export const eachToken = (list: TokenList, shards: number, visit: (shard: number, token: number) => void): void => {
   for (let at = 0; at + 1 < list.length; at += 2) {
     const shard = list[at] ?? -1

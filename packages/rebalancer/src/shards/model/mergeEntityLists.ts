@@ -15,7 +15,7 @@ export const mergeEntityLists = (one: KindEntityList, other: KindEntityList, lim
   open: one.open + other.open,
   stuck: one.stuck + other.stuck,
   failing: one.failing + other.failing,
-  troubled: [...one.troubled, ...other.troubled].toSorted(byTrouble).slice(0, limit),
+  troubled: [...one.troubled, ...other.troubled].toSorted(byProblem).slice(0, limit),
   busiest: [...one.busiest, ...other.busiest].toSorted(byLoad).slice(0, limit)
 })
 
@@ -23,7 +23,7 @@ const rankOf = ({ problem }: EntityStanding): number =>
   problem?.kind === "stuck" ? 0 : problem?.activity === "call" ? 2 : 1
 
 /** Then by key, so that a finding names the same keys for as long as it lasts. */
-const byTrouble = (one: EntityStanding, other: EntityStanding): number =>
+const byProblem = (one: EntityStanding, other: EntityStanding): number =>
   rankOf(one) - rankOf(other) || (one.key < other.key ? -1 : 1)
 
 const byLoad = (one: EntityStanding, other: EntityStanding): number =>

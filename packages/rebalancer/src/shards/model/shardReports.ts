@@ -24,7 +24,7 @@ const ShardCopy = Schema.Struct({
 })
 
 /** The copies of all shards of one name. */
-const SpaceCopies = Schema.Struct({
+const KindCopies = Schema.Struct({
   /** How many standbys each shard should have. */
   standbys: Schema.Natural,
   withoutWarmStandby: Schema.Natural,
@@ -48,7 +48,7 @@ const SpaceCopies = Schema.Struct({
 export const ShardProcess = Schema.Struct({
   node: Schema.String,
   /**
-   * `active` ones give and take shards, `draining` ones only give; `suspect` ones are silent and keep shards until
+   * `active` ones give and take shards, `draining` ones only give; `suspect` ones do not respond, and keep shards until
    * their leases end.
    */
   condition: Schema.Literals(["active", "draining", "suspect"]),
@@ -124,7 +124,7 @@ export const ShardSpace = Schema.Struct({
   /** What changed last, newest first; 10 at most. */
   arrivals: Schema.Array(ShardArrival),
   /** Absent where shards have no state. */
-  copies: Schema.optionalKey(SpaceCopies),
+  copies: Schema.optionalKey(KindCopies),
   /** How many shards have work that keeps failing, and the first 20 of them; absent while there is none. */
   failing: Schema.optionalKey(
     Schema.Struct({

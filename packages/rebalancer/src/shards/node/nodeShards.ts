@@ -1,5 +1,5 @@
 /**
- * The calls about shards that one node sends and serves, for all spaces together. Peers see one coordinator and one set
+ * The calls about shards that one node sends and serves, for all kinds together. Peers see one coordinator and one set
  * of handlers for each node, however many kinds of shards its process runs.
  */
 import { askLeader, Election } from "@coterie/election"
@@ -21,7 +21,7 @@ import { type EntityOwners, serveEntityReports } from "./serveEntityReports.ts"
 import { offerProof, witnessRuns } from "./witnessRuns.ts"
 
 /** The shards of one name in this process, as other nodes reach them. */
-export interface LocalShardSet {
+export interface LocalKind {
   /** A coordinator wants a renewal. */
   readonly asked: (from: NodeId, ask: Ask) => Effect.Effect<unknown>
   /** Whether they have been ready once, and are not draining. */
@@ -32,16 +32,16 @@ export interface LocalShardSet {
 
 /** The node as its own shards use it. */
 export interface NodeShards {
-  /** The timing of the first space or directory that was opened. The coordinator uses it for all spaces. */
+  /** The timing of the first kind or directory that was opened. The coordinator uses it for all kinds. */
   readonly timing: ShardTiming
   /** The name under which this process can be proven dead, and what to run before a shard starts. */
   readonly proof: { readonly name: string | undefined; readonly noteStart: Effect.Effect<void> }
   /** Sends a renewal to a coordinator. Returns undefined if there is no response. */
   readonly renew: (to: NodeId, renewal: Renewal) => Effect.Effect<Answer | undefined>
   /** Lets others reach the shards of this name here, until the scope closes. */
-  readonly open: (name: string, space: LocalShardSet) => Effect.Effect<void, never, Scope.Scope>
+  readonly open: (name: string, kind: LocalKind) => Effect.Effect<void, never, Scope.Scope>
   /** The shards that are open here, by name. */
-  readonly local: ReadonlyMap<string, LocalShardSet>
+  readonly local: ReadonlyMap<string, LocalKind>
   /** The entities of those shards, and the way to those of any process. */
   readonly entities: HostedEntities
   readonly entityOwners: EntityOwners
@@ -64,10 +64,10 @@ const makeNodeShards = Effect.fnUntraced(function* (timing: ShardTiming) {
   const { self } = yield* Membership
   const calls = yield* PeerCalls
   const scope = yield* Effect.scope
-  const spaces = new Map<string, LocalShardSet>()
+  const kinds = new Map<string, LocalKind>()
 
   const asked = (from: NodeId, ask: Ask) =>
-    Effect.forEach(spaces.values(), (space) => space.asked(from, ask), { discard: true })
+    Effect.forEach(kinds.values(), (kind) => kind.asked(from, ask), { discard: true })
   const proof = yield* offerProof(timing)
   const coordinator = yield* coordinateShards(timing, (node, ask) =>
     (node === self ? asked(self, ask) : askCall.call(calls, node, ask)).pipe(
@@ -111,9 +111,9 @@ const makeNodeShards = Effect.fnUntraced(function* (timing: ShardTiming) {
             Effect.catch((failure) => Effect.as(reportFailedRenewal(failure), undefined))
           )
       ).pipe(Effect.tap((answer) => (answer === undefined ? Effect.void : proof.renew))),
-    open: (name, space) =>
+    open: (name, kind) =>
       Effect.acquireRelease(
-        spaces.has(name)
+        kinds.has(name)
           ? Effect.die(
               new OptionInvalid({
                 of: "Shards",
@@ -123,16 +123,16 @@ const makeNodeShards = Effect.fnUntraced(function* (timing: ShardTiming) {
             )
           : Effect.sync(() => {
               hasHadKinds = true
-              spaces.set(name, space)
+              kinds.set(name, kind)
             }),
         () =>
           Effect.suspend(() => {
-            spaces.delete(name)
-            const run = space.stoppedRun()
+            kinds.delete(name)
+            const run = kind.stoppedRun()
             return run === undefined ? Effect.void : noteStopped(run)
           })
       ),
-    local: spaces,
+    local: kinds,
     entities,
     entityOwners,
     mayStop: coordinator.mayStop,

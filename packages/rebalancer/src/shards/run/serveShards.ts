@@ -19,8 +19,8 @@ import { combineDirectories } from "./combineDirectories.ts"
 import { metricsText, metricsType } from "./metricsText.ts"
 import { sharedByProcess } from "./sharedByProcess.ts"
 
-/** How soon a process looks whether the port is free. */
-const lookAgain = "1 second"
+/** How soon a process checks again whether the port is free. */
+const retryInterval = "1 second"
 
 /**
  * Answers on this port of the loopback interface until the scope closes. Any process can answer for all, so several may
@@ -59,7 +59,7 @@ const serve = Effect.fnUntraced(function* (port: number) {
     Effect.tryPromise(() => listen(port, { handler, metrics: () => metricsText(registries.values()) })),
     close
   ).pipe(
-    Effect.retry({ while: isTaken, schedule: Schedule.spaced(lookAgain) }),
+    Effect.retry({ while: isTaken, schedule: Schedule.spaced(retryInterval) }),
     Effect.catch(({ cause }) =>
       Effect.logError(`coterie shards cannot ask here: port ${port} cannot be opened`, cause)
     ),

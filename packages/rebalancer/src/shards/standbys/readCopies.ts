@@ -76,11 +76,11 @@ const hedgeTime = Duration.millis(250)
 const pauses = Schedule.min([Schedule.exponential("10 millis"), Schedule.spaced("200 millis")])
 
 /** With its attributes built in: `Metric.withAttributes` would cost each read as much as all the rest. */
-const readsMade = (space: string, outcome: string) =>
+const readsMade = (kind: string, outcome: string) =>
   Metric.counter("shards_reads_total", {
     description: "Reads that this process made, by outcome: answered, or the code of the failure",
     incremental: true,
-    attributes: { space, outcome }
+    attributes: { space: kind, outcome }
   })
 
 /** A reader. When the scope closes, it ends the open reads at once. */

@@ -17,7 +17,7 @@ import { makeOutboundConnection } from "../../../src/shards/calls/outboundConnec
 import { decodeAnnotated, encodeValue, withoutJsonNotes } from "../../../src/shards/calls/values.ts"
 
 const clock = Context.get(Context.empty(), Clock.Clock)
-const timing = { clock, silenceMillis: 60_000 }
+const timing = { clock, idleTimeoutMillis: 60_000 }
 const attempt: Attempt = { name: "rooms", shard: 1, key: "é", from: "a", question: "1", waitMillis: 5 }
 
 const connect = (deliver: Send, admits: (attempt: Attempt) => boolean = () => true) => {
@@ -99,7 +99,7 @@ it("a port whose shards have stopped still accepts connections, and says goodbye
     )
   const streams = { port: {}, keyId: () => undefined, accept }
   await Effect.runPromise(
-    Effect.scoped(usePort({ name: "rooms", streams, deliver: vi.fn<Send>(), silenceMillis: 1000 }))
+    Effect.scoped(usePort({ name: "rooms", streams, deliver: vi.fn<Send>(), idleTimeoutMillis: 1000 }))
   )
   const [near, far] = duplexPair()
   onStream(far, { from: "a" })

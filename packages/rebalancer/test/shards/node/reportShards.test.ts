@@ -49,8 +49,8 @@ describe("what hosts report", () => {
       for (const key of ["x", "y"]) yield* Effect.forkChild(Stream.runDrain(shards.subscribe(key, null)))
       yield* until(() => metricsText().includes('coterie_shards_streams{space="rooms"} 2'), "two open streams")
       yield* pass(3)
-      const [space] = yield* directory.spaces
-      assert.nestedInclude(space, { "dimensions[2]": "streams", "processes[0].loads[2]": 2 })
+      const [kind] = yield* directory.spaces
+      assert.nestedInclude(kind, { "dimensions[2]": "streams", "processes[0].loads[2]": 2 })
     })
   )
 
@@ -70,12 +70,12 @@ describe("what hosts report", () => {
         for (const key of ["good", "bad", "bad", "bad", "slow"])
           yield* finish(Effect.exit(shards.call(key, null, { timeout: "1 second" })))
         yield* pass(3)
-        const [space] = yield* directory.spaces
-        assert.deepNestedInclude(space, {
+        const [kind] = yield* directory.spaces
+        assert.deepNestedInclude(kind, {
           "processes[0].condition": "active",
           "processes[0].recentCalls": { handled: 4, failed: 3 }
         })
-        assert.notNestedProperty(space, "processes[0].isFailing")
+        assert.notNestedProperty(kind, "processes[0].isFailing")
         assert.include(metricsText(), 'coterie_shards_failed_calls_ratio{space="rooms"} 0.75')
         yield* pass(62)
         assert.notNestedProperty(yield* directory.spaces, "[0].processes[0].recentCalls")
@@ -100,8 +100,8 @@ describe("what hosts report", () => {
         yield* finish(Effect.exit(Stream.runDrain(items)))
       }
       yield* pass(3)
-      const [space] = yield* directory.spaces
-      assert.deepNestedInclude(space, { "processes[0].recentCalls": { handled: 4, failed: 2 } })
+      const [kind] = yield* directory.spaces
+      assert.deepNestedInclude(kind, { "processes[0].recentCalls": { handled: 4, failed: 2 } })
     })
   )
 
@@ -137,9 +137,9 @@ describe("what hosts report", () => {
       const { directory } = yield* cluster.start("a", { run })
       yield* until(() => attempts === 3, "three failures")
       yield* pass(3)
-      const [, [space]] = yield* finish(directory.spaces)
-      assert.strictEqual(space.failing?.count, 1)
-      assert.include(space.failing?.shards[0], { shard: 2, owner: "a", failures: 3 })
+      const [, [kind]] = yield* finish(directory.spaces)
+      assert.strictEqual(kind.failing?.count, 1)
+      assert.include(kind.failing?.shards[0], { shard: 2, owner: "a", failures: 3 })
       const [, { sentences }] = yield* finish(directory.explain({ which: { shard: 2 } }))
       assert.match(sentences.join("\n"), /failing, 3 times in a row.*record 3 cannot be read/)
       assert.include(metricsText(), 'coterie_shards_failing{space="rooms"} 1')

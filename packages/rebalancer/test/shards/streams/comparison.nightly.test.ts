@@ -273,7 +273,7 @@ const clients = {
     }
   },
   "upgrades that are refused": {
-    every: [false, true].map((isSilent) => ({ handler: "refuse", isSilent })),
+    every: [false, true].map((isUnreachable) => ({ handler: "refuse", isUnreachable })),
     talk: async (plan, client: RawClient, { noted }) => {
       client.send(upgradeOf(plan))
       await soon(() => client.isOver)

@@ -7,29 +7,29 @@ import { termEnd } from "../../core/fencingToken.ts"
 import type { Listing, OwnedShards, RefusalReason, Renewal, TableChanges } from "../../core/messages.ts"
 import { listBytesMax, tokensPerList } from "../../core/messageSize.ts"
 import { tellChanges } from "./changeLog.ts"
-import { type CoordinatorState, type CoordinatorTurn, signatureOf } from "./coordinatorState.ts"
+import { type CoordinatorState, type CoordinatorStep, signatureOf } from "./coordinatorState.ts"
 import { takeLetGo } from "./freeShards.ts"
 import { takeDeaths, tellDeaths } from "./holdBack.ts"
 import { isDeaf, mayTake } from "./hostCondition.ts"
 import { confirmListing } from "./hostListing.ts"
 import { awaitsReport, noteReport, unreportedAreFreeAt } from "./hostRecord.ts"
+import { takeLoads } from "./kindLoads.ts"
+import { hostOf, openKind, ownerOfShard, type KindState, type KindHost } from "./kindState.ts"
 import { giveShards } from "./moveShards.ts"
 import { hasProvedItself, takeWork } from "./probation.ts"
 import { noteStart, noteStop, tellRollout } from "./rollout.ts"
-import { hostOf, openSpace, ownerOfShard, type Space, type SpaceHost } from "./space.ts"
-import { takeLoads } from "./spaceLoads.ts"
 import { writeRoles } from "./standbys/copyRoles.ts"
+import { isStateful, takeCopies } from "./standbys/kindCopies.ts"
 import { awaitsCopies, countMissing, readersOf } from "./standbys/reconcileCopies.ts"
-import { isStateful, takeCopies } from "./standbys/shardSetCopies.ts"
 import { takeReports } from "./takeOver.ts"
 import { isAtRest, noteHosts } from "./whenToPlan.ts"
 
 /**
- * Takes in what the host says, gives it what is free and meant for it, and answers. Returns the space, or undefined
- * when the host is refused.
+ * Takes in what the host says, gives it what is free and meant for it, and answers. Returns the kind, or undefined when
+ * the host is refused.
  */
-export const answerRenewal = (turn: CoordinatorTurn, from: string, renewal: Renewal): Space | undefined => {
-  const { effects, nowMillis, state } = turn
+export const answerRenewal = (step: CoordinatorStep, from: string, renewal: Renewal): KindState | undefined => {
+  const { effects, nowMillis, state } = step
   const { run, sentAtMillis } = renewal
   if (obeysAnother(state, renewal)) {
     effects.push({ _tag: "Dropped", reason: "higherTerm" })
@@ -39,13 +39,13 @@ export const answerRenewal = (turn: CoordinatorTurn, from: string, renewal: Rene
   }
   if (state.ended.has(run)) return undefined
   state.wanted.delete(from)
-  const space = findSpace(turn, renewal)
-  space.lastHost = undefined
-  if (space.settings.shards !== renewal.space.shards) {
+  const kind = findKind(step, renewal)
+  kind.lastHost = undefined
+  if (kind.settings.shards !== renewal.space.shards) {
     const reason: RefusalReason = {
       _tag: "OtherCount",
       shards: renewal.space.shards,
-      expected: space.settings.shards
+      expected: kind.settings.shards
     }
     effects.push({
       _tag: "Answer",
@@ -53,17 +53,17 @@ export const answerRenewal = (turn: CoordinatorTurn, from: string, renewal: Rene
     })
     return undefined
   }
-  const host = hostOf(space, from, renewal, nowMillis)
-  if (noteRenewal(turn, space, host, renewal)) noteHosts(turn, space)
-  takeDeaths(turn, space, host, renewal)
-  noteReport(turn, renewal)
-  takeReports(turn, space, host, renewal)
-  takeLetGo(turn, space, host, renewal)
-  if (renewal.loads !== undefined) takeLoads(space.loads, space.settings.shards, renewal.loads)
-  giveShards(turn, space, host)
-  if (isStateful(space)) countMissing(turn, space)
-  answer(turn, space, host, renewal)
-  return space
+  const host = hostOf(kind, from, renewal, nowMillis)
+  if (noteRenewal(step, kind, host, renewal)) noteHosts(step, kind)
+  takeDeaths(step, kind, host, renewal)
+  noteReport(step, renewal)
+  takeReports(step, kind, host, renewal)
+  takeLetGo(step, kind, host, renewal)
+  if (renewal.loads !== undefined) takeLoads(kind.loads, kind.settings.shards, renewal.loads)
+  giveShards(step, kind, host)
+  if (isStateful(kind)) countMissing(step, kind)
+  answer(step, kind, host, renewal)
+  return kind
 }
 
 const obeysAnother = ({ id, term, unrecorded }: CoordinatorState, renewal: Renewal): boolean =>
@@ -75,15 +75,15 @@ const obeysAnother = ({ id, term, unrecorded }: CoordinatorState, renewal: Renew
  * Until the number of shards is established, a host that an earlier coordinator served overrules a new host that names
  * another number.
  */
-const findSpace = ({ nowMillis, state }: CoordinatorTurn, { owned, space: settings, table }: Renewal): Space => {
-  const known = state.spaces.get(settings.name)
+const findKind = ({ nowMillis, state }: CoordinatorStep, { owned, space: settings, table }: Renewal): KindState => {
+  const known = state.kinds.get(settings.name)
   // Having a term proves nothing: a refused host learns it too, so two hosts would overrule each other forever.
   const wasServed = table.version > 0 || owned.length > 0
   if (known !== undefined && (known.isEstablished || !wasServed || known.settings.shards === settings.shards))
     return known
-  const opened = openSpace(settings, nowMillis)
+  const opened = openKind(settings, nowMillis)
   if (state.record.accountedAtMillis !== undefined) opened.succession = "counted"
-  state.spaces.set(settings.name, opened)
+  state.kinds.set(settings.name, opened)
   return opened
 }
 
@@ -91,56 +91,56 @@ const findSpace = ({ nowMillis, state }: CoordinatorTurn, { owned, space: settin
  * Returns whether the host is new, or its capacity or draining has changed. Ignores a renewal that a later one has
  * overtaken.
  */
-const noteRenewal = (turn: CoordinatorTurn, space: Space, host: SpaceHost, renewal: Renewal): boolean => {
-  const { nowMillis, state } = turn
+const noteRenewal = (step: CoordinatorStep, kind: KindState, host: KindHost, renewal: Renewal): boolean => {
+  const { nowMillis, state } = step
   if (renewal.sentAtMillis <= host.sentAtMillis) return false
   const { capacity, draining, ending, heard, term } = renewal
   const isFirst = host.sentAtMillis === Number.NEGATIVE_INFINITY
   const isNews = isFirst || host.capacity !== capacity || host.draining !== draining
-  if (isFirst) noteStart(turn, space, host, renewal)
-  if (draining && !host.draining) noteStop(turn, space, host)
+  if (isFirst) noteStart(step, kind, host, renewal)
+  if (draining && !host.draining) noteStop(step, kind, host)
   host.sentAtMillis = renewal.sentAtMillis
   host.seenAtMillis = nowMillis
   host.capacity = capacity
   host.draining = draining
   if (renewal.report !== undefined) host.report = renewal.report
   host.zone = renewal.zone
-  if (renewal.copies !== undefined) takeCopies(turn, space, host, renewal.copies)
-  if (host.ending.size + ending.length > 0) noteEnding(space, host, new Set(ending))
+  if (renewal.copies !== undefined) takeCopies(step, kind, host, renewal.copies)
+  if (host.ending.size + ending.length > 0) noteEnding(kind, host, new Set(ending))
   if (term === state.term && heard !== undefined && heard.sentAtMillis > host.heardMillis) {
     host.heardMillis = heard.sentAtMillis
     host.heardAtMillis = nowMillis
     confirmListing(host.listing, heard.version)
   }
-  takeWork(turn, space, host, renewal)
+  takeWork(step, kind, host, renewal)
   return isNews
 }
 
-const noteEnding = (space: Space, host: SpaceHost, ending: ReadonlySet<number>): void => {
+const noteEnding = (kind: KindState, host: KindHost, ending: ReadonlySet<number>): void => {
   if (host.holdsUpMove === true && [...host.ending].some((shard) => !ending.has(shard))) {
     host.holdsUpMove = false
-    space.isUnfinished = true
+    kind.isUnfinished = true
   }
   host.ending = ending
 }
 
 const answer = (
-  turn: CoordinatorTurn,
-  space: Space,
-  host: SpaceHost,
+  step: CoordinatorStep,
+  kind: KindState,
+  host: KindHost,
   { run, sentAtMillis, table: known }: Renewal
 ): void => {
-  const { effects, nowMillis, state } = turn
+  const { effects, nowMillis, state } = step
   const { intervalMillis, leaseMillis } = state.timing
   const hears = !isDeaf(state, host, nowMillis)
   if (hears) host.listedAtMillis = nowMillis
-  const listing = hears ? writeListing(space, host, state.term) : undefined
-  const table = writeTable(space, host, known.term === state.term ? known.version : 0)
+  const listing = hears ? writeListing(kind, host, state.term) : undefined
+  const table = writeTable(kind, host, known.term === state.term ? known.version : 0)
   host.tableVersion = table.version
-  const more = table.version < space.log.version || (listing !== undefined && listing.version < host.listing.version)
+  const more = table.version < kind.log.version || (listing !== undefined && listing.version < host.listing.version)
   // After an outage no shard starts until every host has confirmed an answer.
   const mustConfirm = state.outageEndsAtMillis !== undefined && host.heardMillis === -Infinity
-  const isSettled = isAtRest(space) && !awaitsCopies(space, nowMillis)
+  const isSettled = isAtRest(kind) && !awaitsCopies(kind, nowMillis)
   effects.push({
     _tag: "Answer",
     answer: {
@@ -152,13 +152,13 @@ const answer = (
       intervalMillis,
       ...(listing === undefined ? {} : { listing, ...tellGrace(state, nowMillis) }),
       table,
-      hasOthers: hasOthers(state, space, host, nowMillis),
+      hasOthers: hasOthers(state, kind, host, nowMillis),
       isSettled,
-      isReady: isSettled && hasProvedItself(space, host),
-      ...tellRollout(space, host, nowMillis),
-      ...tellDeaths(turn, space, host),
+      isReady: isSettled && hasProvedItself(kind, host),
+      ...tellRollout(kind, host, nowMillis),
+      ...tellDeaths(step, kind, host),
       more: more || mustConfirm || awaitsReport(state, run, nowMillis),
-      ...(isStateful(space) && host.copies !== undefined ? { roles: writeRoles(state, space, host, nowMillis) } : {})
+      ...(isStateful(kind) && host.copies !== undefined ? { roles: writeRoles(state, kind, host, nowMillis) } : {})
     }
   })
 }
@@ -173,13 +173,13 @@ const tellGrace = (state: CoordinatorState, nowMillis: number): { graceMillis?: 
   return leftMillis > 0 ? { graceMillis: Math.min(leftMillis, timing.leaseMillis) } : {}
 }
 
-const hasOthers = (state: CoordinatorState, space: Space, host: SpaceHost, nowMillis: number): boolean => {
-  for (const other of space.hosts.values()) if (other !== host && mayTake(state, other, nowMillis)) return true
+const hasOthers = (state: CoordinatorState, kind: KindState, host: KindHost, nowMillis: number): boolean => {
+  for (const other of kind.hosts.values()) if (other !== host && mayTake(state, other, nowMillis)) return true
   return false
 }
 
-const writeListing = (space: Space, { listing }: SpaceHost, term: number): Listing => {
-  const { settings, stopping, tokens } = space
+const writeListing = (kind: KindState, { listing }: KindHost, term: number): Listing => {
+  const { settings, stopping, tokens } = kind
   const run: Array<number> = []
   const stop: Array<number> = []
   const room = 2 * tokensPerList(settings.shards, term)
@@ -199,14 +199,14 @@ const writeListing = (space: Space, { listing }: SpaceHost, term: number): Listi
  * Consecutive changes with the same owner and token share one entry. After a start or a failover, nearly all of them
  * do.
  */
-const writeTable = (space: Space, { zone }: SpaceHost, since: number): TableChanges => {
+const writeTable = (kind: KindState, { zone }: KindHost, since: number): TableChanges => {
   const owners: Array<OwnedShards & { readonly shards: Array<number> }> = []
-  const shardBytes = String(space.settings.shards).length + 1
+  const shardBytes = String(kind.settings.shards).length + 1
   let bytes = 0
-  const version = tellChanges(space.log, since, (shard) => {
-    const node = ownerOfShard(space, shard)?.node
-    const token = space.tokens[shard] ?? 0
-    const readers = isStateful(space) ? readersOf(space, shard, zone) : undefined
+  const version = tellChanges(kind.log, since, (shard) => {
+    const node = ownerOfShard(kind, shard)?.node
+    const token = kind.tokens[shard] ?? 0
+    const readers = isStateful(kind) ? readersOf(kind, shard, zone) : undefined
     const last = owners.at(-1)
     const isSame = last?.token === token && last.node === node && String(last.readers) === String(readers)
     bytes += shardBytes + (isSame ? 0 : entryBytes + nameBytes(node, readers))

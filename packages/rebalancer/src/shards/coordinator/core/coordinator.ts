@@ -1,6 +1,6 @@
 /**
- * The coordinator is the elected leader. It alone assigns shards to processes, for every space (the shards of one name)
- * of the cluster. `freeShards.ts` explains how its leases keep a shard from running twice.
+ * The coordinator is the elected leader. It alone assigns shards to processes, for every kind of shards in the cluster.
+ * `freeShards.ts` explains how its leases keep a shard from running twice.
  *
  * A step takes one event and the time, changes the state in place, and returns effects. The shell sends `Tick` at
  * `coordinatorDeadlineMillis` and performs the effects. It makes no decisions.
@@ -13,7 +13,7 @@ import type {
   CoordinatorEvent,
   CoordinatorOptions,
   CoordinatorState,
-  CoordinatorTurn
+  CoordinatorStep
 } from "./coordinatorState.ts"
 import { expireEndedRuns, takeEndedRuns } from "./endedRuns.ts"
 import { expireHosts, mayGrant } from "./freeShards.ts"
@@ -23,13 +23,13 @@ import { conditionOf } from "./hostCondition.ts"
 import { restartListing } from "./hostListing.ts"
 import { closeAccounts, inheritRecord, noteRecorded, updateRecord } from "./hostRecord.ts"
 import { relieveHosts } from "./hotShards.ts"
+import { shardsOf, type KindState, type KindHost } from "./kindState.ts"
 import { beginMoves } from "./moveShards.ts"
 import { takePlan } from "./placeShards.ts"
 import { superviseProbation } from "./probation.ts"
 import { expireRollout } from "./rollout.ts"
-import { shardsOf, type Space, type SpaceHost } from "./space.ts"
+import { isStateful } from "./standbys/kindCopies.ts"
 import { reconcileCopies } from "./standbys/reconcileCopies.ts"
-import { isStateful } from "./standbys/shardSetCopies.ts"
 import { noteMembers } from "./takeOver.ts"
 import { isAtRest, noteHosts, noteRest, requestPlan } from "./whenToPlan.ts"
 
@@ -58,7 +58,7 @@ export const startCoordinator = (
   ...(vacancyMillis > timing.intervalMillis && {
     outageEndsAtMillis: nowMillis + earlierMillis - vacancyMillis
   }),
-  spaces: new Map(),
+  kinds: new Map(),
   members: new Map(),
   decisions: { drained: [], pins: [], paused: false },
   wanted: new Map(),
@@ -71,35 +71,35 @@ export const stepCoordinator = (
   event: CoordinatorEvent,
   nowMillis: number
 ): ReadonlyArray<CoordinatorEffect> => {
-  const turn: CoordinatorTurn = { state, nowMillis, effects: [] }
-  const changed = applyEvent(turn, event)
-  const areAllAccountedFor = closeAccounts(turn)
-  for (const space of areAllAccountedFor ? state.spaces.values() : changed) {
-    if (areAllAccountedFor) resume(turn, space)
-    if (state.outageEndsAtMillis !== undefined) space.hasResumed ||= hasHeardAll(state, space)
-    superviseProbation(turn, space)
-    if (isStateful(space)) reconcileCopies(turn, space)
-    else beginMoves(turn, space)
-    announceOwners(turn, space)
-    requestPlan(turn, space)
+  const step: CoordinatorStep = { state, nowMillis, effects: [] }
+  const changed = applyEvent(step, event)
+  const areAllAccountedFor = closeAccounts(step)
+  for (const kind of areAllAccountedFor ? state.kinds.values() : changed) {
+    if (areAllAccountedFor) resume(step, kind)
+    if (state.outageEndsAtMillis !== undefined) kind.hasResumed ||= hasHeardAll(state, kind)
+    superviseProbation(step, kind)
+    if (isStateful(kind)) reconcileCopies(step, kind)
+    else beginMoves(step, kind)
+    announceOwners(step, kind)
+    requestPlan(step, kind)
   }
   // Other renewals change the record only by removing a host, which can wait for the next tick.
   const isUnchanged = event._tag === "Renewed" && state.record.covered?.has(event.renewal.run) !== false
-  if (!isUnchanged) updateRecord(turn)
-  askWanted(turn)
-  return turn.effects
+  if (!isUnchanged) updateRecord(step)
+  askWanted(step)
+  return step.effects
 }
 
 /** Ends the wait for the leases of earlier coordinators. */
-const resume = (turn: CoordinatorTurn, space: Space): void => {
-  settleSuccession(turn, space)
-  space.isPlanDue = true
-  wantTargets(turn, space)
+const resume = (step: CoordinatorStep, kind: KindState): void => {
+  settleSuccession(step, kind)
+  kind.isPlanDue = true
+  wantTargets(step, kind)
 }
 
 /** When the coordinator next wants a `Tick`; never while it knows of no shards. */
-export const coordinatorDeadlineMillis = ({ spaces, tickAtMillis, wanted }: CoordinatorState): number =>
-  spaces.size === 0 && wanted.size === 0 ? Infinity : tickAtMillis
+export const coordinatorDeadlineMillis = ({ kinds, tickAtMillis, wanted }: CoordinatorState): number =>
+  kinds.size === 0 && wanted.size === 0 ? Infinity : tickAtMillis
 
 /**
  * Whether every released shard has its next owner, or no host can take it. If a coordinator resigns earlier, such a
@@ -107,17 +107,17 @@ export const coordinatorDeadlineMillis = ({ spaces, tickAtMillis, wanted }: Coor
  */
 export const mayResign = (state: CoordinatorState): boolean => {
   const mayHaveTakers = [...state.wanted.keys()].some((node) => state.members.get(node)?.isAlive === true)
-  return [...state.spaces.values()].every(
-    (space) => isHandedOver(space, mayHaveTakers || space.hasTakers) && !isAnnouncing(state, space)
+  return [...state.kinds.values()].every(
+    (kind) => isHandedOver(kind, mayHaveTakers || kind.hasTakers) && !isAnnouncing(state, kind)
   )
 }
 
-const isHandedOver = (space: Space, hasTakers: boolean): boolean => {
-  for (const shard of space.moving) if (space.owners[shard] !== -1) return false
-  const mayFindHome = hasTakers && (space.targeted > 0 || space.isPlanDue || space.isPlanning)
+const isHandedOver = (kind: KindState, hasTakers: boolean): boolean => {
+  for (const shard of kind.moving) if (kind.owners[shard] !== -1) return false
+  const mayFindHome = hasTakers && (kind.targeted > 0 || kind.isPlanDue || kind.isPlanning)
   return (
     !mayFindHome ||
-    !space.owners.some((owner, shard) => owner === -1 && space.tokens[shard] !== 0 && !space.quarantined.has(shard))
+    !kind.owners.some((owner, shard) => owner === -1 && kind.tokens[shard] !== 0 && !kind.quarantined.has(shard))
   )
 }
 
@@ -125,92 +125,92 @@ const isHandedOver = (space: Space, hasTakers: boolean): boolean => {
  * Once the moves are done, asks each host with an outdated table of owners to renew. If the coordinator stopped before
  * that, calls and streams would wait for the next coordinator.
  */
-const announceOwners = (turn: CoordinatorTurn, space: Space): void => {
-  for (const { node } of uninformedHosts(turn.state, space, turn.nowMillis)) want(turn, node)
+const announceOwners = (step: CoordinatorStep, kind: KindState): void => {
+  for (const { node } of uninformedHosts(step.state, kind, step.nowMillis)) want(step, node)
 }
 
 /**
  * Whether a live host has yet to fetch the new owners. A host that is stopping does not count, as it may never renew.
- * `wanted` cannot tell, because a node's renewal for any space clears it.
+ * `wanted` cannot tell, because a node's renewal for any kind clears it.
  */
-const isAnnouncing = (state: CoordinatorState, space: Space): boolean =>
-  uninformedHosts(state, space, state.tickAtMillis).some(
+const isAnnouncing = (state: CoordinatorState, kind: KindState): boolean =>
+  uninformedHosts(state, kind, state.tickAtMillis).some(
     ({ draining, node }) => !draining && state.members.get(node)?.isAlive === true
   )
 
-const uninformedHosts = (state: CoordinatorState, space: Space, nowMillis: number): ReadonlyArray<SpaceHost> =>
-  space.moving.size + space.unowned > space.heldBack.size
+const uninformedHosts = (state: CoordinatorState, kind: KindState, nowMillis: number): ReadonlyArray<KindHost> =>
+  kind.moving.size + kind.unowned > kind.heldBack.size
     ? []
-    : [...space.hosts.values()].filter(
-        (host) => hasOutdatedOwners(space, host) && conditionOf(state, host, nowMillis) !== "suspect"
+    : [...kind.hosts.values()].filter(
+        (host) => hasOutdatedOwners(kind, host) && conditionOf(state, host, nowMillis) !== "suspect"
       )
 
-/** In a stateful space, the table also changes when standbys change, so the owners have a version of their own. */
-const hasOutdatedOwners = ({ copies, log }: Space, { tableVersion = 0 }: SpaceHost): boolean =>
+/** In a stateful kind, the table also changes when standbys change, so the owners have a version of their own. */
+const hasOutdatedOwners = ({ copies, log }: KindState, { tableVersion = 0 }: KindHost): boolean =>
   tableVersion < (copies?.ownersVersion ?? log.version)
 
-/** Returns the spaces in which something may have to move now. */
-const applyEvent = (turn: CoordinatorTurn, event: CoordinatorEvent): Iterable<Space> => {
-  const { state } = turn
+/** Returns the kinds in which something may have to move now. */
+const applyEvent = (step: CoordinatorStep, event: CoordinatorEvent): Iterable<KindState> => {
+  const { state } = step
   switch (event._tag) {
     case "Tick":
-      return tick(turn)
+      return tick(step)
     case "Renewed": {
-      const space = answerRenewal(turn, event.from, event.renewal)
-      return space === undefined ? [] : [space]
+      const kind = answerRenewal(step, event.from, event.renewal)
+      return kind === undefined ? [] : [kind]
     }
     case "Ended":
-      takeEndedRuns(turn, event.ended)
-      return state.spaces.values()
+      takeEndedRuns(step, event.ended)
+      return state.kinds.values()
     case "Recorded":
-      noteRecorded(turn)
-      return state.spaces.values()
+      noteRecorded(step)
+      return state.kinds.values()
     case "Members":
-      noteMembers(turn, event.members)
-      return noteHostsOfAllSpaces(turn)
+      noteMembers(step, event.members)
+      return noteHostsOfAllKinds(step)
     case "Decided":
       state.decisions = event.decisions
-      for (const space of state.spaces.values()) space.isPlanDue = true
-      return noteHostsOfAllSpaces(turn)
+      for (const kind of state.kinds.values()) kind.isPlanDue = true
+      return noteHostsOfAllKinds(step)
     case "Planned": {
-      const space = state.spaces.get(event.space)
-      if (space === undefined) return []
-      takePlan(turn, space, event.plan)
-      noteRest(space, event.plan)
-      return [space]
+      const kind = state.kinds.get(event.space)
+      if (kind === undefined) return []
+      takePlan(step, kind, event.plan)
+      noteRest(kind, event.plan)
+      return [kind]
     }
     case "TermRose":
       state.term = event.term
       state.record.write = "due"
       // A host renews a lease in a new term only after that term has listed the shard, so every listing starts over.
-      for (const space of state.spaces.values())
-        for (const host of space.hosts.values()) restartListing(host.listing, shardsOf(space, host))
+      for (const kind of state.kinds.values())
+        for (const host of kind.hosts.values()) restartListing(host.listing, shardsOf(kind, host))
       return []
   }
 }
 
-const tick = (turn: CoordinatorTurn): Iterable<Space> => {
-  const { nowMillis, state } = turn
+const tick = (step: CoordinatorStep): Iterable<KindState> => {
+  const { nowMillis, state } = step
   state.tickAtMillis = nowMillis + state.timing.intervalMillis / 4
-  expireEndedRuns(turn)
-  for (const space of state.spaces.values()) {
-    expireHosts(turn, space)
-    reviewDeaths(turn, space)
-    expireRollout(turn, space)
-    wantTargets(turn, space)
-    noteHosts(turn, space)
-    if (isAtRest(space)) relieveHosts(turn, space)
+  expireEndedRuns(step)
+  for (const kind of state.kinds.values()) {
+    expireHosts(step, kind)
+    reviewDeaths(step, kind)
+    expireRollout(step, kind)
+    wantTargets(step, kind)
+    noteHosts(step, kind)
+    if (isAtRest(kind)) relieveHosts(step, kind)
   }
-  return state.spaces.values()
+  return state.kinds.values()
 }
 
 /** Asks each host to renew for which a free shard is waiting. */
-const wantTargets = (turn: CoordinatorTurn, space: Space): void => {
-  for (const host of space.hosts.values())
-    if (host.incoming.keys().some((shard) => mayGrant(turn, space, shard, host))) want(turn, host.node)
+const wantTargets = (step: CoordinatorStep, kind: KindState): void => {
+  for (const host of kind.hosts.values())
+    if (host.incoming.keys().some((shard) => mayGrant(step, kind, shard, host))) want(step, host.node)
 }
 
-const noteHostsOfAllSpaces = (turn: CoordinatorTurn): Iterable<Space> => {
-  for (const space of turn.state.spaces.values()) noteHosts(turn, space)
-  return turn.state.spaces.values()
+const noteHostsOfAllKinds = (step: CoordinatorStep): Iterable<KindState> => {
+  for (const kind of step.state.kinds.values()) noteHosts(step, kind)
+  return step.state.kinds.values()
 }

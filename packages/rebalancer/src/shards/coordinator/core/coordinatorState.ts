@@ -1,12 +1,12 @@
 /**
- * State, events and effects of the coordinator: the elected leader, which alone assigns shards, for every space of the
+ * State, events and effects of the coordinator: the elected leader, which alone assigns shards, for every kind of the
  * cluster.
  */
 import type { ExplainedPlan, Plan } from "../../../planner/core/model/plan.ts"
 import type { ClusterSnapshot } from "../../../planner/core/model/snapshot.ts"
 import type { Answer, Ask, EndedRuns, Renewal } from "../../core/messages.ts"
 import type { ShardTiming } from "../../core/timing.ts"
-import type { Space } from "./space.ts"
+import type { KindState } from "./kindState.ts"
 
 export type { ShardTiming }
 
@@ -142,7 +142,7 @@ export interface CoordinatorState {
    * ended.
    */
   readonly outageEndsAtMillis?: number
-  readonly spaces: Map<string, Space>
+  readonly kinds: Map<string, KindState>
   /** By node. */
   members: ReadonlyMap<string, ClusterMember>
   decisions: ShardDecisions
@@ -152,7 +152,7 @@ export interface CoordinatorState {
 }
 
 /** One event at the coordinator. */
-export interface CoordinatorTurn {
+export interface CoordinatorStep {
   readonly state: CoordinatorState
   readonly nowMillis: number
   readonly effects: Array<CoordinatorEffect>

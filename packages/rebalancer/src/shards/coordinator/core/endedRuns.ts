@@ -9,14 +9,14 @@ import { probationMillis } from "@coterie/election/internal/core/proofName"
 
 import type { EndedRuns, ProvenDeath } from "../../core/messages.ts"
 import { want } from "./askToRenew.ts"
-import type { CoordinatorTurn } from "./coordinatorState.ts"
+import type { CoordinatorStep } from "./coordinatorState.ts"
 import { forgetHost } from "./freeShards.ts"
 import { noteDeath } from "./holdBack.ts"
-import { removeOwner, shardsOf, type Space, type SpaceHost } from "./space.ts"
+import { removeOwner, shardsOf, type KindState, type KindHost } from "./kindState.ts"
 import { noteHosts } from "./whenToPlan.ts"
 
-export const takeEndedRuns = (turn: CoordinatorTurn, ended: EndedRuns): void => {
-  const { nowMillis, state } = turn
+export const takeEndedRuns = (step: CoordinatorStep, ended: EndedRuns): void => {
+  const { nowMillis, state } = step
   const { record } = state
   const deaths = new Map(ended.deaths.map((death) => [death.proof, death]))
   const stopped = new Set(ended.stopped)
@@ -25,12 +25,12 @@ export const takeEndedRuns = (turn: CoordinatorTurn, ended: EndedRuns): void => 
     state.ended.set(run, nowMillis + state.timing.leaseMillis)
     return true
   }
-  for (const space of state.spaces.values()) {
-    for (const host of space.hosts.values()) {
+  for (const kind of state.kinds.values()) {
+    for (const host of kind.hosts.values()) {
       const death = host.proof === undefined ? undefined : deaths.get(host.proof)
-      if (hasEnded(host.run, death)) removeHost(turn, space, host, death)
+      if (hasEnded(host.run, death)) removeHost(step, kind, host, death)
     }
-    noteHosts(turn, space)
+    noteHosts(step, kind)
   }
   for (const [run, proof] of record.awaited ?? []) {
     const death = deaths.get(proof)
@@ -42,26 +42,26 @@ export const takeEndedRuns = (turn: CoordinatorTurn, ended: EndedRuns): void => 
   }
 }
 
-const removeHost = (turn: CoordinatorTurn, space: Space, host: SpaceHost, death: ProvenDeath | undefined): void => {
-  const { nowMillis, state } = turn
-  const shards = shardsOf(space, host)
+const removeHost = (step: CoordinatorStep, kind: KindState, host: KindHost, death: ProvenDeath | undefined): void => {
+  const { nowMillis, state } = step
+  const shards = shardsOf(kind, host)
   if (death !== undefined) {
     const diedAtMillis = death.isBeforeStart ? host.seenAtMillis : nowMillis
     const untilMillis = host.listedAtMillis + state.timing.waitMillis
     for (const shard of death.wasSettled ? [] : shards)
-      if (nowMillis - space.sinceMillis[shard]! < probationMillis)
-        space.quarantined.set(shard, { diedAtMillis, untilMillis })
-    noteDeath(turn, space, shards, { diedAtMillis })
+      if (nowMillis - kind.sinceMillis[shard]! < probationMillis)
+        kind.quarantined.set(shard, { diedAtMillis, untilMillis })
+    noteDeath(step, kind, shards, { diedAtMillis })
   }
-  for (const shard of shards) removeOwner(space, shard, { cause: death ? "dead" : "orphaned", nowMillis })
-  forgetHost(space, host)
+  for (const shard of shards) removeOwner(kind, shard, { cause: death ? "dead" : "orphaned", nowMillis })
+  forgetHost(kind, host)
   // Their calls and streams are waiting for the next owners.
-  if (shards.length > 0) for (const { node } of space.hosts.values()) want(turn, node)
+  if (shards.length > 0) for (const { node } of kind.hosts.values()) want(step, node)
 }
 
 /** Forgets the runs and quarantines whose time is over. */
-export const expireEndedRuns = ({ nowMillis, state }: CoordinatorTurn): void => {
+export const expireEndedRuns = ({ nowMillis, state }: CoordinatorStep): void => {
   for (const [run, untilMillis] of state.ended) if (nowMillis >= untilMillis) state.ended.delete(run)
-  for (const { quarantined } of state.spaces.values())
+  for (const { quarantined } of state.kinds.values())
     for (const [shard, { untilMillis }] of quarantined) if (nowMillis >= untilMillis) quarantined.delete(shard)
 }

@@ -1,16 +1,16 @@
 /** Explains where a shard is, why, and what will happen to it, from the coordinator's state. */
 
 import type { CoordinatorState } from "./coordinatorState.ts"
-import { type ShardStanding, shardsAt } from "./describeSpace.ts"
+import { type ShardStanding, shardsAt } from "./describeKind.ts"
 import { foundInPlace } from "./foundInPlace.ts"
 import { isFree } from "./freeShards.ts"
 import { whyHeldBack } from "./holdBack.ts"
 import { conditionOf } from "./hostCondition.ts"
+import { ownerOfShard, type PlacementCause, type KindState, type KindHost } from "./kindState.ts"
+import { hotShardsOf, usageOf } from "./kindUsage.ts"
 import { isQuarantinedFrom } from "./placeSuspects.ts"
-import { hotShardsOf, usageOf } from "./shardSetUsage.ts"
-import { ownerOfShard, type PlacementCause, type Space, type SpaceHost } from "./space.ts"
 import { explainCopies, whatMoveAwaits } from "./standbys/describeCopies.ts"
-import { isStateful } from "./standbys/shardSetCopies.ts"
+import { isStateful } from "./standbys/kindCopies.ts"
 
 /** One shard at this moment, with the same for people. */
 export interface ShardExplained extends ShardStanding {
@@ -19,32 +19,32 @@ export interface ShardExplained extends ShardStanding {
 
 const unreported = "no process has reported it to this coordinator"
 
-/** Explains why a shard is where it is. Returns undefined if there is no such space or shard. */
+/** Explains why a shard is where it is. Returns undefined if there is no such kind or shard. */
 export const explainShard = (
   state: CoordinatorState,
   { shard, space: name }: { readonly space: string; readonly shard: number },
   nowMillis: number
 ): ShardExplained | undefined => {
-  const space = state.spaces.get(name)
-  if (space === undefined || !Number.isInteger(shard) || shard < 0 || shard >= space.settings.shards) return undefined
-  const standing = shardsAt(space, nowMillis)(shard)
+  const kind = state.kinds.get(name)
+  if (kind === undefined || !Number.isInteger(shard) || shard < 0 || shard >= kind.settings.shards) return undefined
+  const standing = shardsAt(kind, nowMillis)(shard)
   const { cause, next } = standing
-  const owner = ownerOfShard(space, shard)
-  const ofCopies = isStateful(space) ? explainCopies(state, space, shard, nowMillis) : []
+  const owner = ownerOfShard(kind, shard)
+  const ofCopies = isStateful(kind) ? explainCopies(state, kind, shard, nowMillis) : []
   return {
     ...standing,
     sentences:
       owner === undefined
         ? [
             `shard ${shard} has no owner: ${cause === "first" ? unreported : reasonOf(standing)}`,
-            whyUnowned(state, space, shard, nowMillis),
+            whyUnowned(state, kind, shard, nowMillis),
             ...ofCopies
           ]
         : [
             `${owner.node} owns shard ${shard}: ${reasonOf(standing)}`,
-            next === undefined ? whyItStays(state, owner, nowMillis) : whyItMoves(space, shard, next, nowMillis),
+            next === undefined ? whyItStays(state, owner, nowMillis) : whyItMoves(kind, shard, next, nowMillis),
             ...whatFails(standing),
-            ...whyItIsHot(space, owner, shard),
+            ...whyItIsHot(kind, owner, shard),
             ...ofCopies
           ]
   }
@@ -89,8 +89,8 @@ const whatFails = ({ failing }: ShardStanding): ReadonlyArray<string> =>
           : `its work is failing, ${failing.failures === 1 ? "once so far" : `${failing.failures} times in a row`}, and starts again after a pause; last error: ${failing.lastError}`
       ]
 
-const whyItIsHot = (space: Space, owner: SpaceHost, shard: number): ReadonlyArray<string> => {
-  const hot = hotShardsOf(space, usageOf(space), owner).find((one) => one.shard === shard)
+const whyItIsHot = (kind: KindState, owner: KindHost, shard: number): ReadonlyArray<string> => {
+  const hot = hotShardsOf(kind, usageOf(kind), owner).find((one) => one.shard === shard)
   if (hot === undefined) return []
   const { hotKey, share } = hot
   const cause =
@@ -102,20 +102,20 @@ const whyItIsHot = (space: Space, owner: SpaceHost, shard: number): ReadonlyArra
 
 const percent = (part: number): string => `${Math.floor(part * 100 + 1e-6)} %`
 
-const whyUnowned = (state: CoordinatorState, space: Space, shard: number, nowMillis: number): string => {
-  const heldBack = whyHeldBack(space, shard, nowMillis)
+const whyUnowned = (state: CoordinatorState, kind: KindState, shard: number, nowMillis: number): string => {
+  const heldBack = whyHeldBack(kind, shard, nowMillis)
   if (heldBack !== undefined) return heldBack
-  if (!isFree(state, space, shard, nowMillis)) {
+  if (!isFree(state, kind, shard, nowMillis)) {
     const left = state.unreportedAreFreeAtMillis - nowMillis
     return `the coordinator is new; ${seconds(left)} from now every earlier lease will have expired, and it gets an owner`
   }
-  const target = space.slots[space.targets[shard]!]
-  if (isQuarantinedFrom(space, shard, target)) {
-    const left = (space.quarantined.get(shard)?.untilMillis ?? nowMillis) - nowMillis
+  const target = kind.slots[kind.targets[shard]!]
+  if (isQuarantinedFrom(kind, shard, target)) {
+    const left = (kind.quarantined.get(shard)?.untilMillis ?? nowMillis) - nowMillis
     return `its owner died soon after it got a shard, so it waits ${seconds(Math.max(0, left))} more, in case it was the cause`
   }
   if (target !== undefined) return `${target.node} gets it with its next renewal`
-  if (space.isPlanDue || space.isPlanning) return "the planner is choosing its next owner"
+  if (kind.isPlanDue || kind.isPlanning) return "the planner is choosing its next owner"
   return "no process can take it: start one, or undrain a node"
 }
 
@@ -126,20 +126,20 @@ const moveReasons: Partial<Record<PlacementCause, string>> = {
 }
 
 const whyItMoves = (
-  space: Space,
+  kind: KindState,
   shard: number,
   { cause, node }: NonNullable<ShardStanding["next"]>,
   nowMillis: number
 ): string => {
   const why = moveReasons[cause] ?? "for balance"
-  const awaited = isStateful(space) ? whatMoveAwaits(space, shard, nowMillis) : undefined
+  const awaited = isStateful(kind) ? whatMoveAwaits(kind, shard, nowMillis) : undefined
   if (awaited !== undefined) return `it will move to ${node} (${why}) ${awaited}`
-  return space.stopping[shard] === 1
+  return kind.stopping[shard] === 1
     ? `it moves to ${node} (${why}) as soon as its finalizers have ended here`
     : `it will move to ${node} (${why}) when earlier moves are done`
 }
 
-const whyItStays = (state: CoordinatorState, host: SpaceHost, nowMillis: number): string => {
+const whyItStays = (state: CoordinatorState, host: KindHost, nowMillis: number): string => {
   switch (conditionOf(state, host, nowMillis)) {
     case "active":
       if (state.decisions.paused) return "it stays: an operator paused moves that only even out the load"

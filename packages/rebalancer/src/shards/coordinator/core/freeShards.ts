@@ -22,86 +22,82 @@
 import type { Renewal } from "../../core/messages.ts"
 import { eachToken } from "../../core/tokenList.ts"
 import { want } from "./askToRenew.ts"
-import type { CoordinatorState, CoordinatorTurn } from "./coordinatorState.ts"
+import type { CoordinatorState, CoordinatorStep } from "./coordinatorState.ts"
 import { awaitsNotice, noteDeath } from "./holdBack.ts"
 import { restartListing } from "./hostListing.ts"
 import { isRecorded, unreportedAreFreeAt } from "./hostRecord.ts"
+import { clearTarget, removeOwner, shardsOf, type KindState, type KindHost } from "./kindState.ts"
 import { isQuarantinedFrom } from "./placeSuspects.ts"
-import { clearTarget, removeOwner, shardsOf, type Space, type SpaceHost } from "./space.ts"
 
 /** Whether the shard may get a new owner. A token of 0 means that this coordinator has never known an owner of it. */
-export const isFree = (state: CoordinatorState, space: Space, shard: number, nowMillis: number): boolean =>
-  space.owners[shard] === -1 &&
-  !space.heldBack.has(shard) &&
-  (space.tokens[shard] !== 0 || nowMillis >= Math.min(earlierLeasesEndAt(state, space), unreportedAreFreeAt(state)))
+export const isFree = (state: CoordinatorState, kind: KindState, shard: number, nowMillis: number): boolean =>
+  kind.owners[shard] === -1 &&
+  !kind.heldBack.has(shard) &&
+  (kind.tokens[shard] !== 0 || nowMillis >= Math.min(earlierLeasesEndAt(state, kind), unreportedAreFreeAt(state)))
 
 /** Whether the shard may be leased to this host now. */
 export const mayGrant = (
-  { nowMillis, state }: CoordinatorTurn,
-  space: Space,
+  { nowMillis, state }: CoordinatorStep,
+  kind: KindState,
   shard: number,
-  host: SpaceHost
+  host: KindHost
 ): boolean =>
-  isFree(state, space, shard, nowMillis) &&
+  isFree(state, kind, shard, nowMillis) &&
   isRecorded(state, host) &&
-  !isQuarantinedFrom(space, shard, host) &&
-  !awaitsNotice(space, shard, nowMillis)
+  !isQuarantinedFrom(kind, shard, host) &&
+  !awaitsNotice(kind, shard, nowMillis)
 
-const earlierLeasesEndAt = (state: CoordinatorState, { hasResumed }: Space): number =>
+const earlierLeasesEndAt = (state: CoordinatorState, { hasResumed }: KindState): number =>
   Math.min(state.unreportedAreFreeAtMillis, (hasResumed === true ? state.outageEndsAtMillis : undefined) ?? Infinity)
 
 /** Whether every lease of this coordinator and of its predecessors has been released or has expired. */
 export const haveAllLeasesEnded = (state: CoordinatorState, nowMillis: number): boolean =>
   nowMillis >= unreportedAreFreeAt(state) &&
-  [...state.spaces.values()].every(({ owners }) => owners.every((owner) => owner === -1))
+  [...state.kinds.values()].every(({ owners }) => owners.every((owner) => owner === -1))
 
 /** Frees the shards that the host has released, and asks their next owners to renew. */
-export const takeLetGo = (turn: CoordinatorTurn, space: Space, host: SpaceHost, { letGo }: Renewal): void => {
-  eachToken(letGo, space.settings.shards, (shard, token) => {
+export const takeLetGo = (step: CoordinatorStep, kind: KindState, host: KindHost, { letGo }: Renewal): void => {
+  eachToken(letGo, kind.settings.shards, (shard, token) => {
     // A late release must not free a shard that the host has since been given again, with a higher token.
-    if (space.owners[shard] !== host.slot || token < (space.tokens[shard] ?? 0)) return
-    removeOwner(space, shard, { cause: "orphaned", nowMillis: turn.nowMillis })
-    const next = space.slots[space.targets[shard] ?? -1]
-    if (next !== undefined) want(turn, next.node)
+    if (kind.owners[shard] !== host.slot || token < (kind.tokens[shard] ?? 0)) return
+    removeOwner(kind, shard, { cause: "orphaned", nowMillis: step.nowMillis })
+    const next = kind.slots[kind.targets[shard] ?? -1]
+    if (next !== undefined) want(step, next.node)
   })
 }
 
 /** Frees the shards of hosts whose leases have expired, and forgets hosts that have also stopped renewing. */
-export const expireHosts = (turn: CoordinatorTurn, space: Space): void => {
-  const { nowMillis, state } = turn
-  for (const host of space.hosts.values()) {
+export const expireHosts = (step: CoordinatorStep, kind: KindState): void => {
+  const { nowMillis, state } = step
+  for (const host of kind.hosts.values()) {
     // An earlier coordinator may have given the host a longer lease.
-    if (nowMillis <= host.listedAtMillis + state.timing.waitMillis || nowMillis < earlierLeasesEndAt(state, space))
+    if (nowMillis <= host.listedAtMillis + state.timing.waitMillis || nowMillis < earlierLeasesEndAt(state, kind))
       continue
     if (host.held > 0) {
-      const shards = shardsOf(space, host)
-      noteDeath(turn, space, shards, { diedAtMillis: host.seenAtMillis, run: host.run })
-      for (const shard of shards) removeOwner(space, shard, { cause: "dead", nowMillis })
+      const shards = shardsOf(kind, host)
+      noteDeath(step, kind, shards, { diedAtMillis: host.seenAtMillis, run: host.run })
+      for (const shard of shards) removeOwner(kind, shard, { cause: "dead", nowMillis })
       restartListing(host.listing, [])
     }
-    if (nowMillis > host.seenAtMillis + state.timing.waitMillis) forgetHost(space, host)
+    if (nowMillis > host.seenAtMillis + state.timing.waitMillis) forgetHost(kind, host)
   }
-  space.isRemoved = space.hosts.size === 0 && hasGoneForGood(state, space.lastHost, nowMillis)
+  kind.isRemoved = kind.hosts.size === 0 && hasGoneForGood(state, kind.lastHost, nowMillis)
 }
 
 /** Removes a host that owns nothing. */
-export const forgetHost = (space: Space, host: SpaceHost): void => {
-  for (const shard of host.incoming.keys()) clearTarget(space, shard)
-  space.forgottenVersion = Math.max(space.forgottenVersion ?? 0, host.listing.version)
-  space.hosts.delete(host.run)
-  space.slots[host.slot] = undefined
-  space.lastHost = host
+export const forgetHost = (kind: KindState, host: KindHost): void => {
+  for (const shard of host.incoming.keys()) clearTarget(kind, shard)
+  kind.forgottenVersion = Math.max(kind.forgottenVersion ?? 0, host.listing.version)
+  kind.hosts.delete(host.run)
+  kind.slots[host.slot] = undefined
+  kind.lastHost = host
 }
 
 /** After a crash of the last process that had a kind, its shards count as without owner for this long. */
 const missedMillis = 600_000
 
-/** Whether the host has stopped in order, or has come back without its space, or has stayed away for long. */
-const hasGoneForGood = (
-  { ended, members }: CoordinatorState,
-  host: SpaceHost | undefined,
-  nowMillis: number
-): boolean =>
+/** Whether the host has stopped in order, or has come back without its kind, or has stayed away for long. */
+const hasGoneForGood = ({ ended, members }: CoordinatorState, host: KindHost | undefined, nowMillis: number): boolean =>
   host !== undefined &&
   // The membership takes longer to notice a death than its proof does.
   (host.draining || !ended.has(host.run)) &&

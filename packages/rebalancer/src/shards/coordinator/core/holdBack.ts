@@ -24,9 +24,9 @@ import { termOf } from "../../core/fencingToken.ts"
 import type { Renewal, Suspects } from "../../core/messages.ts"
 import { eachToken } from "../../core/tokenList.ts"
 import { want } from "./askToRenew.ts"
-import type { CoordinatorState, CoordinatorTurn } from "./coordinatorState.ts"
+import type { CoordinatorState, CoordinatorStep } from "./coordinatorState.ts"
 import { unreportedAreFreeAt } from "./hostRecord.ts"
-import { clearTarget, ownerOfShard, type Space, type SpaceHost, type Suspicion } from "./space.ts"
+import { clearTarget, ownerOfShard, type KindState, type KindHost, type Suspicion } from "./kindState.ts"
 
 /**
  * After so many deaths in a row, a shard is tried elsewhere, and then held back. A death is quick within
@@ -62,7 +62,7 @@ export const isSlowSuspect = (suspicion: Suspicion | undefined): boolean =>
   suspicion !== undefined && needsOtherProcess(suspicion) && suspicion.quick < deaths.toMove.quick
 
 /** How long the shard has been with its owner. One that a new coordinator has found there counts as old. */
-const lifeOf = ({ causes, sinceMillis, suspects }: Space, shard: number, atMillis: number): number => {
+const lifeOf = ({ causes, sinceMillis, suspects }: KindState, shard: number, atMillis: number): number => {
   const before = causes[shard] === "found" ? (suspects.get(shard)?.earlierLifeMillis ?? lifeMillisMax) : 0
   return Math.max(0, atMillis - sinceMillis[shard]!) + before
 }
@@ -72,32 +72,32 @@ const isCleared = ({ lifeMillis: lastLifeMillis }: Suspicion, lifeMillis: number
 
 /** Call it while the lost run still owns the shards. `run` is given if its death is not proven. */
 export const noteDeath = (
-  turn: CoordinatorTurn,
-  space: Space,
+  step: CoordinatorStep,
+  kind: KindState,
   shards: ReadonlyArray<number>,
   { diedAtMillis, run }: { readonly diedAtMillis: number; readonly run?: string }
 ): void => {
-  const lives = new Map(shards.map((shard) => [shard, lifeOf(space, shard, diedAtMillis)]))
-  countDeath(turn, space, lives, { diedAtMillis, freeAtMillis: turn.nowMillis })
-  if (run !== undefined) space.lost = [{ run, shards }, ...space.lost].slice(0, lostMax)
+  const lives = new Map(shards.map((shard) => [shard, lifeOf(kind, shard, diedAtMillis)]))
+  countDeath(step, kind, lives, { diedAtMillis, freeAtMillis: step.nowMillis })
+  if (run !== undefined) kind.lost = [{ run, shards }, ...kind.lost].slice(0, lostMax)
 }
 
 const countDeath = (
-  turn: CoordinatorTurn,
-  space: Space,
+  step: CoordinatorStep,
+  kind: KindState,
   lives: ReadonlyMap<number, number>,
   { diedAtMillis, freeAtMillis }: { readonly diedAtMillis: number; readonly freeAtMillis: number }
 ): void => {
-  if (space.copies !== undefined || lives.size === 0) return
-  noteOtherDeath(turn, space, Number.isFinite(diedAtMillis) ? diedAtMillis : turn.nowMillis)
+  if (kind.copies !== undefined || lives.size === 0) return
+  noteOtherDeath(step, kind, Number.isFinite(diedAtMillis) ? diedAtMillis : step.nowMillis)
   let worst: { readonly suspicion: Suspicion; readonly shards: Array<number> } | undefined
   for (const [shard, life] of lives) {
-    const before = space.suspects.get(shard)
+    const before = kind.suspects.get(shard)
     const { count, quick } = before === undefined || isCleared(before, life) ? { count: 0, quick: 0 } : before
     const lifeMillis = Math.min(life, lifeMillisMax)
     const suspicion = { count: count + 1, quick: quick + Number(life < probationMillis), lifeMillis, diedAtMillis }
-    space.suspects.set(shard, suspicion)
-    if (needsOtherProcess(suspicion)) replan(space, shard)
+    kind.suspects.set(shard, suspicion)
+    if (needsOtherProcess(suspicion)) replan(kind, shard)
     if (excess(suspicion, deaths.toHold) < 0) continue
     if (worst === undefined || suspicion.count > worst.suspicion.count) worst = { suspicion, shards: [shard] }
     else if (suspicion.count === worst.suspicion.count) worst.shards.push(shard)
@@ -109,142 +109,142 @@ const countDeath = (
   const firstMillis = Math.max(pauseMillis.first, Math.round(3 * suspicion.lifeMillis))
   const millis = Math.min(firstMillis * 2 ** doublings, pauseMillis.longest)
   const held = shards.slice(shards.length >> 1)
-  for (const shard of held) hold(space, shard, freeAtMillis + millis)
-  turn.effects.push({ _tag: "HeldBack", space: space.settings.name, shards: held, millis, isKnown })
+  for (const shard of held) hold(kind, shard, freeAtMillis + millis)
+  step.effects.push({ _tag: "HeldBack", space: kind.settings.name, shards: held, millis, isKnown })
 }
 
 /** Processes that die together, as with their machine, are no evidence for each other's shards. */
-const noteOtherDeath = ({ state }: CoordinatorTurn, { suspects }: Space, atMillis: number): void => {
+const noteOtherDeath = ({ state }: CoordinatorStep, { suspects }: KindState, atMillis: number): void => {
   for (const [shard, suspicion] of suspects)
     if (suspicion.count > suspicion.quick && atMillis > suspicion.diedAtMillis + noticeMillis(state))
       suspects.set(shard, { ...suspicion, othersDiedAtMillis: atMillis })
 }
 
-const forgetSlowDeaths = (space: Space, shard: number, suspicion: Suspicion): void => {
-  if (suspicion.quick === 0) return clear(space, shard)
+const forgetSlowDeaths = (kind: KindState, shard: number, suspicion: Suspicion): void => {
+  if (suspicion.quick === 0) return clear(kind, shard)
   const quickOnly = { ...suspicion, count: suspicion.quick, othersDiedAtMillis: undefined }
-  space.suspects.set(shard, quickOnly)
-  if (isSlowSuspect(suspicion)) space.isPlanDue = true
-  if (excess(quickOnly, deaths.toHold) < 0) release(space, shard)
+  kind.suspects.set(shard, quickOnly)
+  if (isSlowSuspect(suspicion)) kind.isPlanDue = true
+  if (excess(quickOnly, deaths.toHold) < 0) release(kind, shard)
 }
 
-const replan = (space: Space, shard: number): void => {
+const replan = (kind: KindState, shard: number): void => {
   // Its owner may have died while it was stopping for a move.
-  space.moving.delete(shard)
-  clearTarget(space, shard)
-  space.isPlanDue = true
+  kind.moving.delete(shard)
+  clearTarget(kind, shard)
+  kind.isPlanDue = true
 }
 
-const hold = (space: Space, shard: number, untilMillis: number): void => {
-  space.heldBack.set(shard, untilMillis)
-  replan(space, shard)
+const hold = (kind: KindState, shard: number, untilMillis: number): void => {
+  kind.heldBack.set(shard, untilMillis)
+  replan(kind, shard)
 }
 
-const release = (space: Space, shard: number): void => {
-  if (space.heldBack.delete(shard)) space.isPlanDue = true
+const release = (kind: KindState, shard: number): void => {
+  if (kind.heldBack.delete(shard)) kind.isPlanDue = true
 }
 
-const clear = (space: Space, shard: number): void => {
+const clear = (kind: KindState, shard: number): void => {
   // The planner may move it again.
-  if (needsOtherProcess(space.suspects.get(shard))) space.isPlanDue = true
-  space.suspects.delete(shard)
-  release(space, shard)
+  if (needsOtherProcess(kind.suspects.get(shard))) kind.isPlanDue = true
+  kind.suspects.delete(shard)
+  release(kind, shard)
 }
 
 /** Clears the counts of shards that have proved harmless, and ends the pauses that are over. */
-export const reviewDeaths = (turn: CoordinatorTurn, space: Space): void => {
-  const { nowMillis, state } = turn
-  for (const [shard, suspicion] of space.suspects) {
-    const owner = ownerOfShard(space, shard)
-    if (owner !== undefined && isCleared(suspicion, lifeOf(space, shard, owner.seenAtMillis))) clear(space, shard)
-    else if (hasOutlivedOthers(state, space, shard, suspicion)) forgetSlowDeaths(space, shard, suspicion)
+export const reviewDeaths = (step: CoordinatorStep, kind: KindState): void => {
+  const { nowMillis, state } = step
+  for (const [shard, suspicion] of kind.suspects) {
+    const owner = ownerOfShard(kind, shard)
+    if (owner !== undefined && isCleared(suspicion, lifeOf(kind, shard, owner.seenAtMillis))) clear(kind, shard)
+    else if (hasOutlivedOthers(state, kind, shard, suspicion)) forgetSlowDeaths(kind, shard, suspicion)
   }
-  for (const [shard, untilMillis] of space.heldBack) if (nowMillis >= untilMillis) release(space, shard)
+  for (const [shard, untilMillis] of kind.heldBack) if (nowMillis >= untilMillis) release(kind, shard)
 
   // The shards that no host reports have died with the previous coordinator. The hosts must hear of that before they start.
   const freeAtMillis = state.unreportedAreFreeAtMillis
-  if (space.succession !== "open" || nowMillis < freeAtMillis - noticeMillis(state)) return
-  space.succession = "counted"
-  if (nowMillis < freeAtMillis && state.outageEndsAtMillis === undefined) countUnreported(turn, space, freeAtMillis)
+  if (kind.succession !== "open" || nowMillis < freeAtMillis - noticeMillis(state)) return
+  kind.succession = "counted"
+  if (nowMillis < freeAtMillis && state.outageEndsAtMillis === undefined) countUnreported(step, kind, freeAtMillis)
 }
 
-const hasOutlivedOthers = (state: CoordinatorState, space: Space, shard: number, suspicion: Suspicion): boolean => {
+const hasOutlivedOthers = (state: CoordinatorState, kind: KindState, shard: number, suspicion: Suspicion): boolean => {
   const { othersDiedAtMillis } = suspicion
   if (othersDiedAtMillis === undefined) return false
-  const seenAtMillis = ownerOfShard(space, shard)?.seenAtMillis ?? -Infinity
-  return space.heldBack.has(shard) || seenAtMillis > othersDiedAtMillis + noticeMillis(state)
+  const seenAtMillis = ownerOfShard(kind, shard)?.seenAtMillis ?? -Infinity
+  return kind.heldBack.has(shard) || seenAtMillis > othersDiedAtMillis + noticeMillis(state)
 }
 
 /** Within this time, each host renews once. */
 const noticeMillis = ({ timing }: CoordinatorState): number => 1.5 * timing.intervalMillis
 
 /** How long an unreported shard had been with its owner, as far as anybody has told. */
-const unreportedLife = ({ record }: CoordinatorState, space: Space, shard: number): number => {
-  const told = space.suspects.get(shard)?.earlierLifeMillis
+const unreportedLife = ({ record }: CoordinatorState, kind: KindState, shard: number): number => {
+  const told = kind.suspects.get(shard)?.earlierLifeMillis
   if (record.loss?.wasSettled === true) return Math.max(probationMillis, told ?? lifeMillisMax)
   return told ?? (record.loss === undefined ? lifeMillisMax : 0)
 }
 
-const unreportedShards = ({ heldBack, survived, tokens }: Space): ReadonlyArray<number> =>
+const unreportedShards = ({ heldBack, survived, tokens }: KindState): ReadonlyArray<number> =>
   [...tokens.keys()].filter((shard) => tokens[shard] === 0 && !heldBack.has(shard) && !survived.has(shard))
 
-const countUnreported = (turn: CoordinatorTurn, space: Space, freeAtMillis: number): void => {
-  const lives = new Map(unreportedShards(space).map((shard) => [shard, unreportedLife(turn.state, space, shard)]))
-  countDeath(turn, space, lives, { diedAtMillis: -Infinity, freeAtMillis })
+const countUnreported = (step: CoordinatorStep, kind: KindState, freeAtMillis: number): void => {
+  const lives = new Map(unreportedShards(kind).map((shard) => [shard, unreportedLife(step.state, kind, shard)]))
+  countDeath(step, kind, lives, { diedAtMillis: -Infinity, freeAtMillis })
 }
 
 /** All earlier runs have been accounted for, so it is now known whether an owner has died. */
-export const settleSuccession = (turn: CoordinatorTurn, space: Space): void => {
-  const { nowMillis, state } = turn
+export const settleSuccession = (step: CoordinatorStep, kind: KindState): void => {
+  const { nowMillis, state } = step
   const { loss } = state.record
   const untilMillis = state.unreportedAreFreeAtMillis
-  for (const [shard, endMillis] of space.heldBack) space.heldBack.set(shard, endMillis - (untilMillis - nowMillis))
+  for (const [shard, endMillis] of kind.heldBack) kind.heldBack.set(shard, endMillis - (untilMillis - nowMillis))
   if (loss?.wasSettled === false)
-    for (const shard of unreportedShards(space)) space.quarantined.set(shard, { diedAtMillis: -Infinity, untilMillis })
-  if (loss !== undefined && space.succession === "open") {
-    countUnreported(turn, space, nowMillis)
-    space.noticeUntilMillis = nowMillis + state.timing.intervalMillis / 10
-    for (const { node } of space.hosts.values()) want(turn, node)
+    for (const shard of unreportedShards(kind)) kind.quarantined.set(shard, { diedAtMillis: -Infinity, untilMillis })
+  if (loss !== undefined && kind.succession === "open") {
+    countUnreported(step, kind, nowMillis)
+    kind.noticeUntilMillis = nowMillis + state.timing.intervalMillis / 10
+    for (const { node } of kind.hosts.values()) want(step, node)
   }
-  space.succession = "counted"
+  kind.succession = "counted"
 }
 
 /** Whether the shard must wait a moment, until the hosts have its count. It may end this process at once. */
-export const awaitsNotice = (space: Space, shard: number, nowMillis: number): boolean =>
-  nowMillis < (space.noticeUntilMillis ?? -Infinity) && (space.suspects.get(shard)?.quick ?? 0) > 0
+export const awaitsNotice = (kind: KindState, shard: number, nowMillis: number): boolean =>
+  nowMillis < (kind.noticeUntilMillis ?? -Infinity) && (kind.suspects.get(shard)?.quick ?? 0) > 0
 
 /** Takes in what a renewal says about deaths: the counts of a predecessor, and that its host has not died after all. */
-export const takeDeaths = (turn: CoordinatorTurn, space: Space, host: SpaceHost, renewal: Renewal): void => {
-  const { state } = turn
-  takeCounts(turn, space, renewal)
-  const back = space.lost.find(({ run }) => run === host.run)
-  if (back !== undefined) space.lost = space.lost.filter((one) => one !== back)
-  for (const shard of back?.shards ?? []) clear(space, shard)
+export const takeDeaths = (step: CoordinatorStep, kind: KindState, host: KindHost, renewal: Renewal): void => {
+  const { state } = step
+  takeCounts(step, kind, renewal)
+  const back = kind.lost.find(({ run }) => run === host.run)
+  if (back !== undefined) kind.lost = kind.lost.filter((one) => one !== back)
+  for (const shard of back?.shards ?? []) clear(kind, shard)
   // The host has outlived the lease of an earlier coordinator.
-  eachToken(renewal.letGo, space.settings.shards, (shard, token) => {
-    if (termOf(token) >= state.term || space.owners[shard] === host.slot) return
-    if (space.succession !== "counted") space.survived.add(shard)
-    clear(space, shard)
+  eachToken(renewal.letGo, kind.settings.shards, (shard, token) => {
+    if (termOf(token) >= state.term || kind.owners[shard] === host.slot) return
+    if (kind.succession !== "counted") kind.survived.add(shard)
+    clear(kind, shard)
   })
 }
 
-const takeCounts = ({ nowMillis, state }: CoordinatorTurn, space: Space, renewal: Renewal): void => {
+const takeCounts = ({ nowMillis, state }: CoordinatorStep, kind: KindState, renewal: Renewal): void => {
   const { deaths: older = [], table } = renewal
   const freeAtMillis = state.unreportedAreFreeAtMillis
-  if (table.version === 0 || table.term === state.term || space.succession === "counted" || nowMillis >= freeAtMillis)
+  if (table.version === 0 || table.term === state.term || kind.succession === "counted" || nowMillis >= freeAtMillis)
     return
-  space.succession = "open"
+  kind.succession = "open"
   const told: Suspects = renewal.suspects ?? older.map(([shard, count, held]) => [shard, count, count, held, 0, 0])
   for (const [shard, count, quick, heldMillis, lifeMillis, earlierLifeMillis] of told) {
-    const isNews = count > (space.suspects.get(shard)?.count ?? 0) && !space.survived.has(shard)
-    if (!isNews || shard >= space.settings.shards) continue
-    space.suspects.set(shard, { count, quick, lifeMillis, earlierLifeMillis, diedAtMillis: -Infinity })
-    if (heldMillis > 0 && space.owners[shard] === -1) hold(space, shard, freeAtMillis + heldMillis)
+    const isNews = count > (kind.suspects.get(shard)?.count ?? 0) && !kind.survived.has(shard)
+    if (!isNews || shard >= kind.settings.shards) continue
+    kind.suspects.set(shard, { count, quick, lifeMillis, earlierLifeMillis, diedAtMillis: -Infinity })
+    if (heldMillis > 0 && kind.owners[shard] === -1) hold(kind, shard, freeAtMillis + heldMillis)
   }
 }
 
 /** The highest counts that fit a message. A part of the shards with one count could lack the shard that matters. */
-const worstSuspects = ({ suspects }: Space): ReadonlyArray<readonly [number, Suspicion]> => {
+const worstSuspects = ({ suspects }: KindState): ReadonlyArray<readonly [number, Suspicion]> => {
   let worst = [...suspects]
   for (let above = 1; worst.length > toldMax; above++) worst = worst.filter(([, { count }]) => count > above)
   return worst
@@ -252,15 +252,15 @@ const worstSuspects = ({ suspects }: Space): ReadonlyArray<readonly [number, Sus
 
 /** The counts for a response. A pause counts as over a little early, because the shard may end this process at once. */
 export const tellDeaths = (
-  { nowMillis, state }: CoordinatorTurn,
-  space: Space,
-  host: SpaceHost
+  { nowMillis, state }: CoordinatorStep,
+  kind: KindState,
+  host: KindHost
 ): Pick<Renewal, "deaths" | "suspects"> => {
-  const worst = host.slot < toldHostsMax ? worstSuspects(space) : []
+  const worst = host.slot < toldHostsMax ? worstSuspects(kind) : []
   if (worst.length === 0) return {}
   const suspects: Suspects = worst.map(([shard, { count, lifeMillis, quick }]) => {
-    const left = (space.heldBack.get(shard) ?? -Infinity) - Math.max(nowMillis, unreportedAreFreeAt(state))
-    const lived = space.owners[shard] === -1 ? 0 : lifeOf(space, shard, nowMillis)
+    const left = (kind.heldBack.get(shard) ?? -Infinity) - Math.max(nowMillis, unreportedAreFreeAt(state))
+    const lived = kind.owners[shard] === -1 ? 0 : lifeOf(kind, shard, nowMillis)
     return [
       shard,
       count,
@@ -274,7 +274,11 @@ export const tellDeaths = (
 }
 
 /** Why the shard has no owner, if it is held back. */
-export const whyHeldBack = ({ heldBack, suspects }: Space, shard: number, nowMillis: number): string | undefined => {
+export const whyHeldBack = (
+  { heldBack, suspects }: KindState,
+  shard: number,
+  nowMillis: number
+): string | undefined => {
   const untilMillis = heldBack.get(shard)
   if (untilMillis === undefined) return undefined
   const seconds = Math.max(0, Math.ceil((untilMillis - nowMillis) / 1000))

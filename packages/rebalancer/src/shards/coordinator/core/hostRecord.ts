@@ -14,13 +14,13 @@
  *   unknown, the record says so for that long.
  *
  * A host that has confirmed a response ignores earlier coordinators, so its report is final. Its own leases may still
- * be longer than ours, so `freeShards.ts` waits for them if it falls silent. `takeTerms.ts` decides whether an earlier
- * record can be trusted.
+ * be longer than ours, so `freeShards.ts` waits for them if it stops renewing. `takeTerms.ts` decides whether an
+ * earlier record can be trusted.
  */
 import type { Renewal } from "../../core/messages.ts"
 import { want } from "./askToRenew.ts"
-import type { CoordinatorState, CoordinatorTurn, HostRecord, Runs } from "./coordinatorState.ts"
-import type { SpaceHost } from "./space.ts"
+import type { CoordinatorState, CoordinatorStep, HostRecord, Runs } from "./coordinatorState.ts"
+import type { KindHost } from "./kindState.ts"
 
 /** The processes, separated by spaces, each as `PROOF=RUN,RUN`. */
 const encode = (runs: Runs): string =>
@@ -61,14 +61,14 @@ export const recordText = (state: CoordinatorState, nowMillis: number): string |
   const earlier = nowMillis >= state.unreportedAreFreeAtMillis ? [] : state.record.awaited
   if (earlier === undefined) return undefined
   const runs: Runs = new Map(earlier)
-  for (const { hosts } of state.spaces.values())
+  for (const { hosts } of state.kinds.values())
     for (const { capacity, draining, held, proof = "", run } of hosts.values())
       if (held > 0 || (capacity > 0 && !draining)) runs.set(run, proof)
   return encode(runs)
 }
 
 /** Begins a write if the record is out of date, unless one is running. */
-export const updateRecord = ({ effects, nowMillis, state }: CoordinatorTurn): void => {
+export const updateRecord = ({ effects, nowMillis, state }: CoordinatorStep): void => {
   const { record } = state
   if (record.write === "running") return
   const text = recordText(state, nowMillis)
@@ -81,26 +81,25 @@ export const updateRecord = ({ effects, nowMillis, state }: CoordinatorTurn): vo
 }
 
 /** The write has ended, so the hosts that waited for it may fetch their shards. */
-export const noteRecorded = (turn: CoordinatorTurn): void => {
-  const { record, spaces } = turn.state
-  const waiting = [...spaces.values()]
+export const noteRecorded = (step: CoordinatorStep): void => {
+  const { record, kinds } = step.state
+  const waiting = [...kinds.values()]
     .flatMap(({ hosts }) => Array.from(hosts.values()))
-    .filter((host) => host.incoming.size > 0 && !isRecorded(turn.state, host))
+    .filter((host) => host.incoming.size > 0 && !isRecorded(step.state, host))
   record.covered = runsIn(record.text)
   record.write = "done"
-  for (const { node } of waiting) want(turn, node)
+  for (const { node } of waiting) want(step, node)
 }
 
 /** Whether the host may be given a shard, as far as the record goes. */
-export const isRecorded = ({ record }: CoordinatorState, { run }: SpaceHost): boolean =>
-  record.covered?.has(run) ?? true
+export const isRecorded = ({ record }: CoordinatorState, { run }: KindHost): boolean => record.covered?.has(run) ?? true
 
 /** Whether the coordinator is waiting for the rest of this run's report. */
 export const awaitsReport = (state: CoordinatorState, run: string, nowMillis: number): boolean =>
   nowMillis < state.unreportedAreFreeAtMillis && state.record.awaited?.has(run) === true
 
 /** Accounts for a host that has finished its report. */
-export const noteReport = ({ state }: CoordinatorTurn, renewal: Renewal): void => {
+export const noteReport = ({ state }: CoordinatorStep, renewal: Renewal): void => {
   const { record } = state
   const { heard, owned, run, term } = renewal
   const isStranger = owned.length > 0 && record.inherited?.has(run) === false
@@ -111,7 +110,7 @@ export const noteReport = ({ state }: CoordinatorTurn, renewal: Renewal): void =
 }
 
 /** Returns true once: when the last run has been accounted for before its leases would have expired. */
-export const closeAccounts = ({ nowMillis, state }: CoordinatorTurn): boolean => {
+export const closeAccounts = ({ nowMillis, state }: CoordinatorStep): boolean => {
   const { record } = state
   if (record.awaited?.size !== 0 || nowMillis >= unreportedAreFreeAt(state)) return false
   record.accountedAtMillis = nowMillis

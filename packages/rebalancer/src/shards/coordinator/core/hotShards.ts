@@ -5,10 +5,10 @@
  * The planner evens out the number of shards, with the others. No shard is moved by both, so the two never undo each
  * other's moves.
  */
-import type { CoordinatorTurn } from "./coordinatorState.ts"
+import type { CoordinatorStep } from "./coordinatorState.ts"
 import { mayTake } from "./hostCondition.ts"
-import { hotShardsOf, type ShardSetUsage, usageOf } from "./shardSetUsage.ts"
-import type { Space, SpaceHost } from "./space.ts"
+import type { KindState, KindHost } from "./kindState.ts"
+import { hotShardsOf, type KindUsage, usageOf } from "./kindUsage.ts"
 
 /** How long a host is overloaded before a shard leaves it, and how long that shard then stays where it went. */
 const overloadMillisMin = 60_000
@@ -22,7 +22,7 @@ const gainMin = 0.1
 
 /** A host, and its load as a multiple of its fair share with the queued moves done. */
 interface Loaded {
-  readonly host: SpaceHost
+  readonly host: KindHost
   readonly fairShare: number
   ratio: number
 }
@@ -31,12 +31,12 @@ interface Loaded {
  * Notes which hosts are overloaded, and queues moves off those that have been so for long. Call it while no other move
  * is planned.
  */
-export const relieveHosts = (turn: CoordinatorTurn, space: Space): void => {
-  const { nowMillis, state } = turn
-  const usage = usageOf(space)
-  const loaded = loadsOf(turn, space, usage)
+export const relieveHosts = (step: CoordinatorStep, kind: KindState): void => {
+  const { nowMillis, state } = step
+  const usage = usageOf(kind)
+  const loaded = loadsOf(step, kind, usage)
   const overloaded = loaded.filter(({ host, ratio }) => host.report?.usage?.level === "busy" && ratio > overloadedAbove)
-  for (const host of space.hosts.values())
+  for (const host of kind.hosts.values())
     host.overloadedSinceMillis = overloaded.some((one) => one.host === host)
       ? (host.overloadedSinceMillis ?? nowMillis)
       : undefined
@@ -44,17 +44,17 @@ export const relieveHosts = (turn: CoordinatorTurn, space: Space): void => {
   const targets = loaded.filter(({ host }) => host.report?.usage?.hasRoom === true)
   for (const source of overloaded)
     if (nowMillis - (source.host.overloadedSinceMillis ?? nowMillis) >= overloadMillisMin)
-      relieve(turn, space, { usage, source, targets })
+      relieve(step, kind, { usage, source, targets })
 }
 
 const loadsOf = (
-  { nowMillis, state }: CoordinatorTurn,
-  space: Space,
-  { shareOf }: ShardSetUsage
+  { nowMillis, state }: CoordinatorStep,
+  kind: KindState,
+  { shareOf }: KindUsage
 ): ReadonlyArray<Loaded> => {
-  const reporting = [...space.hosts.values()].flatMap((host) => {
+  const reporting = [...kind.hosts.values()].flatMap((host) => {
     const usage = host.report?.usage
-    const counts = usage !== undefined && mayTake(state, host, nowMillis) && space.plannedHosts.get(host.node) === host
+    const counts = usage !== undefined && mayTake(state, host, nowMillis) && kind.plannedHosts.get(host.node) === host
     return counts ? [{ host, share: shareOf(usage, usage.totals) }] : []
   })
   const capacity = reporting.reduce((sum, { host }) => sum + host.capacity, 0)
@@ -65,25 +65,25 @@ const loadsOf = (
 }
 
 const relieve = (
-  { nowMillis, state }: CoordinatorTurn,
-  space: Space,
+  { nowMillis, state }: CoordinatorStep,
+  kind: KindState,
   {
     source,
     targets,
     usage
-  }: { readonly usage: ShardSetUsage; readonly source: Loaded; readonly targets: ReadonlyArray<Loaded> }
+  }: { readonly usage: KindUsage; readonly source: Loaded; readonly targets: ReadonlyArray<Loaded> }
 ): void => {
-  const pins = state.decisions.pins.filter((pin) => pin.space === space.settings.name)
-  for (const { shard, share } of hotShardsOf(space, usage, source.host)) {
+  const pins = state.decisions.pins.filter((pin) => pin.space === kind.settings.name)
+  for (const { shard, share } of hotShardsOf(kind, usage, source.host)) {
     if (source.ratio <= relievedAt) return
-    if (pins.some((pin) => pin.shard === shard) || hasJustMoved(space, shard, nowMillis)) continue
+    if (pins.some((pin) => pin.shard === shard) || hasJustMoved(kind, shard, nowMillis)) continue
     const ratioAt = ({ fairShare, ratio }: Loaded) => ratio + share / fairShare
     const [target] = targets.toSorted((one, other) => ratioAt(one) - ratioAt(other))
     if (target === undefined || ratioAt(target) > source.ratio * (1 - gainMin)) continue
     target.ratio = ratioAt(target)
     source.ratio -= share / source.fairShare
     source.host.overloadedSinceMillis = undefined
-    space.queue.unshift({
+    kind.queue.unshift({
       shard,
       kind: "replica",
       from: source.host.node,
@@ -94,16 +94,16 @@ const relieve = (
 }
 
 /** Its new host needs some time to measure it. */
-const hasJustMoved = ({ causes, sinceMillis }: Space, shard: number, nowMillis: number): boolean =>
+const hasJustMoved = ({ causes, sinceMillis }: KindState, shard: number, nowMillis: number): boolean =>
   causes[shard] === "limit" && nowMillis - (sinceMillis[shard] ?? 0) < overloadMillisMin
 
 /** The shards that the planner is to leave where they are when it evens out their number. */
-export const keptForLoad = (space: Space, nowMillis: number): ReadonlyArray<number> => {
-  const usage = usageOf(space)
+export const keptForLoad = (kind: KindState, nowMillis: number): ReadonlyArray<number> => {
+  const usage = usageOf(kind)
   if (usage.dimensions.length === 0) return []
-  const hot = [...space.hosts.values()]
+  const hot = [...kind.hosts.values()]
     .filter(({ report }) => report?.usage?.level !== "idle")
-    .flatMap((host) => hotShardsOf(space, usage, host).map(({ shard }) => shard))
-  const moved = [...space.causes.keys()].filter((shard) => hasJustMoved(space, shard, nowMillis))
+    .flatMap((host) => hotShardsOf(kind, usage, host).map(({ shard }) => shard))
+  const moved = [...kind.causes.keys()].filter((shard) => hasJustMoved(kind, shard, nowMillis))
   return [...hot, ...moved]
 }

@@ -7,11 +7,11 @@
  */
 import { copyState } from "../../core/copyMessages.ts"
 import type { Renewal } from "../../core/messages.ts"
-import type { CoordinatorTurn } from "./coordinatorState.ts"
+import type { CoordinatorStep } from "./coordinatorState.ts"
 import { conditionOf, mayTake } from "./hostCondition.ts"
+import { ownerOfShard, shardsOf, type KindState, type KindHost } from "./kindState.ts"
 import { stopForMove } from "./moveShards.ts"
-import { ownerOfShard, shardsOf, type Space, type SpaceHost } from "./space.ts"
-import { isStateful, isWarmAt, stateAt } from "./standbys/shardSetCopies.ts"
+import { isStateful, isWarmAt, stateAt } from "./standbys/kindCopies.ts"
 import { setLearner } from "./standbys/warmMoves.ts"
 import { isAtRest, noteHosts } from "./whenToPlan.ts"
 
@@ -22,69 +22,69 @@ const arrivalMillis = 60_000
 const pauseMillis = { first: 5000, longest: 300_000 }
 
 /** Takes in how the work of a host is doing. */
-export const takeWork = (turn: CoordinatorTurn, space: Space, host: SpaceHost, { work }: Renewal): void => {
+export const takeWork = (step: CoordinatorStep, kind: KindState, host: KindHost, { work }: Renewal): void => {
   host.work = work
-  const runsHere = (shard: number) => isRunningAt(space, host, shard)
+  const runsHere = (shard: number) => isRunningAt(kind, host, shard)
   // Work that was stopped no longer fails, but it has not recovered.
-  if (!host.draining) for (const shard of space.failing) if (runsHere(shard)) space.failing.delete(shard)
+  if (!host.draining) for (const shard of kind.failing) if (runsHere(shard)) kind.failing.delete(shard)
   for (const shard of work.failing.filter(runsHere)) {
-    space.failing.add(shard)
-    if (space.failedBefore.has(shard)) acquit(turn, space, shard)
-    else if (hasJustArrived(turn, space, shard)) blame(turn, space, host, shard)
+    kind.failing.add(shard)
+    if (kind.failedBefore.has(shard)) acquit(step, kind, shard)
+    else if (hasJustArrived(step, kind, shard)) blame(step, kind, host, shard)
   }
-  if (hasPassedTrial(space, host)) endProbation(turn, space, host)
+  if (hasPassedTrial(kind, host)) endProbation(step, kind, host)
 }
 
-const isRunningAt = ({ owners, stopping }: Space, host: SpaceHost, shard: number): boolean =>
+const isRunningAt = ({ owners, stopping }: KindState, host: KindHost, shard: number): boolean =>
   owners[shard] === host.slot && stopping[shard] === 0
 
-const hasPassedTrial = (space: Space, host: SpaceHost): boolean => {
+const hasPassedTrial = (kind: KindState, host: KindHost): boolean => {
   const { listing, probation, work } = host
   if (probation === undefined || work?.starting !== 0 || work.running === 0) return false
   return [...probation.shards].some(
-    (shard) => isRunningAt(space, host, shard) && !listing.news.has(shard) && !space.failing.has(shard)
+    (shard) => isRunningAt(kind, host, shard) && !listing.news.has(shard) && !kind.failing.has(shard)
   )
 }
 
 /** A shard that an operator has pinned stays where it is. */
-const hasJustArrived = ({ nowMillis, state }: CoordinatorTurn, space: Space, shard: number): boolean =>
-  space.causes[shard] !== "found" &&
-  space.formers[shard] !== undefined &&
-  nowMillis - (space.sinceMillis[shard] ?? 0) < arrivalMillis &&
-  !state.decisions.pins.some((pin) => pin.space === space.settings.name && pin.shard === shard)
+const hasJustArrived = ({ nowMillis, state }: CoordinatorStep, kind: KindState, shard: number): boolean =>
+  kind.causes[shard] !== "found" &&
+  kind.formers[shard] !== undefined &&
+  nowMillis - (kind.sinceMillis[shard] ?? 0) < arrivalMillis &&
+  !state.decisions.pins.some((pin) => pin.space === kind.settings.name && pin.shard === shard)
 
-const blame = (turn: CoordinatorTurn, space: Space, host: SpaceHost, shard: number): void => {
+const blame = (step: CoordinatorStep, kind: KindState, host: KindHost, shard: number): void => {
   const isNews = host.probation === undefined
   const shards = (host.probation?.shards ?? new Set<number>()).add(shard)
-  host.probation = { shards, trial: undefined, trialAtMillis: turn.nowMillis + pauseOf(host) }
+  host.probation = { shards, trial: undefined, trialAtMillis: step.nowMillis + pauseOf(host) }
   if (!isNews) return
-  turn.effects.push({ _tag: "Probation", space: space.settings.name, node: host.node, shard })
-  noteHosts(turn, space)
+  step.effects.push({ _tag: "Probation", space: kind.settings.name, node: host.node, shard })
+  noteHosts(step, kind)
 }
 
-const pauseOf = ({ trials = 0 }: SpaceHost): number => Math.min(pauseMillis.first * 2 ** trials, pauseMillis.longest)
+const pauseOf = ({ trials = 0 }: KindHost): number => Math.min(pauseMillis.first * 2 ** trials, pauseMillis.longest)
 
-const acquit = (turn: CoordinatorTurn, space: Space, shard: number): void => {
-  for (const host of space.hosts.values())
+const acquit = (step: CoordinatorStep, kind: KindState, shard: number): void => {
+  for (const host of kind.hosts.values())
     if (host.probation?.shards.delete(shard) === true && host.probation.shards.size === 0)
-      endProbation(turn, space, host)
+      endProbation(step, kind, host)
 }
 
-const endProbation = (turn: CoordinatorTurn, space: Space, host: SpaceHost): void => {
+const endProbation = (step: CoordinatorStep, kind: KindState, host: KindHost): void => {
   host.probation = undefined
-  noteHosts(turn, space)
+  noteHosts(step, kind)
 }
 
 /** Takes failing shards from the hosts on probation, and begins the trials that are due. */
-export const superviseProbation = (turn: CoordinatorTurn, space: Space): void => {
-  for (const host of space.hosts.values()) {
+export const superviseProbation = (step: CoordinatorStep, kind: KindState): void => {
+  for (const host of kind.hosts.values()) {
     const { probation } = host
     if (probation === undefined || host.isBarred !== true) continue
-    const held = [...probation.shards].filter((shard) => space.owners[shard] === host.slot)
+    const held = [...probation.shards].filter((shard) => kind.owners[shard] === host.slot)
     for (const shard of held)
-      if (space.failing.has(shard) && space.stopping[shard] === 0) sendBack(turn, space, host, shard)
-    if (held.length === 0 && turn.nowMillis >= probation.trialAtMillis && isAtRest(space))
-      beginTrial(turn, space, host, probation)
+      if (kind.failing.has(shard) && kind.stopping[shard] === 0) sendBack(step, kind, host, shard)
+    if (held.length === 0 && step.nowMillis >= probation.trialAtMillis && isAtRest(kind))
+      beginTrial(step, kind, host, probation)
   }
 }
 
@@ -92,59 +92,59 @@ export const superviseProbation = (turn: CoordinatorTurn, space: Space): void =>
  * To a host that has proved itself, where the shard need not load, which had it before, or which is emptiest: in this
  * order.
  */
-const sendBack = (turn: CoordinatorTurn, space: Space, owner: SpaceHost, shard: number): void => {
-  const rankOf = (host: SpaceHost): number =>
+const sendBack = (step: CoordinatorStep, kind: KindState, owner: KindHost, shard: number): void => {
+  const rankOf = (host: KindHost): number =>
     (host.work?.running === 0 && host.held > 0 ? 0 : 4) +
     (isWarmAt(host, shard) ? 2 : 0) +
-    (host.node === space.formers[shard] ? 1 : 0)
-  const [target] = [...space.hosts.values()]
-    .filter((host) => mayTake(turn.state, host, turn.nowMillis))
+    (host.node === kind.formers[shard] ? 1 : 0)
+  const [target] = [...kind.hosts.values()]
+    .filter((host) => mayTake(step.state, host, step.nowMillis))
     .toSorted((one, other) => rankOf(other) - rankOf(one) || one.held - other.held)
-  if (target !== undefined) stopForMove(turn, space, { shard, owner, target, cause: "orphaned" })
+  if (target !== undefined) stopForMove(step, kind, { shard, owner, target, cause: "orphaned" })
 }
 
 const beginTrial = (
-  turn: CoordinatorTurn,
-  space: Space,
-  target: SpaceHost,
-  probation: NonNullable<SpaceHost["probation"]>
+  step: CoordinatorStep,
+  kind: KindState,
+  target: KindHost,
+  probation: NonNullable<KindHost["probation"]>
 ): void => {
-  const { nowMillis, state } = turn
+  const { nowMillis, state } = step
   const shards = [...probation.shards]
   const trials = target.trials ?? 0
   // Each in its turn, so that the same callers do not pay for every trial.
   const shard = shards[trials % shards.length] ?? 0
-  const owner = ownerOfShard(space, shard)
+  const owner = ownerOfShard(kind, shard)
   if (owner === undefined || [owner, target].some((host) => conditionOf(state, host, nowMillis) !== "active")) return
   target.trials = trials + 1
   probation.trial = shard
   probation.trialAtMillis = nowMillis + pauseOf(target)
-  if (isStateful(space)) setLearner(turn, space, shard, { host: target, cause: "balance", sinceMillis: nowMillis })
-  else stopForMove(turn, space, { shard, owner, target, cause: "balance" })
+  if (isStateful(kind)) setLearner(step, kind, shard, { host: target, cause: "balance", sinceMillis: nowMillis })
+  else stopForMove(step, kind, { shard, owner, target, cause: "balance" })
 }
 
 /** Whether a rollout may trust the host: each of its shards has had its first try, and it is not failing. */
-export const hasProvedItself = (space: Space, host: SpaceHost): boolean =>
+export const hasProvedItself = (kind: KindState, host: KindHost): boolean =>
   host.work !== undefined &&
   host.listing.news.size === 0 &&
-  host.work.starting <= countUnloadable(space, host) &&
-  !isFailing(space, host)
+  host.work.starting <= countUnloadable(kind, host) &&
+  !isFailing(kind, host)
 
 /**
  * Whether shards fail because of the host: it is on probation, or it runs no shard and its failures cannot be the
  * shards' own.
  */
-export const isFailing = (space: Space, host: SpaceHost): boolean => {
+export const isFailing = (kind: KindState, host: KindHost): boolean => {
   const { probation, work } = host
   if (probation !== undefined) return true
   if (work === undefined || work.running > 0) return false
-  const givenUp = [...(space.copies?.givenUp.values() ?? [])].filter((move) => move.host === host)
+  const givenUp = [...(kind.copies?.givenUp.values() ?? [])].filter((move) => move.host === host)
   const cannotLoad = givenUp.length > 0 && !givenUp.some(({ wasLoaded }) => wasLoaded === true)
-  const unexplained = work.failing.filter((shard) => !space.failedBefore.has(shard)).length
-  return cannotLoad || countUnloadable(space, host) + unexplained > 1
+  const unexplained = work.failing.filter((shard) => !kind.failedBefore.has(shard)).length
+  return cannotLoad || countUnloadable(kind, host) + unexplained > 1
 }
 
-const countUnloadable = (space: Space, host: SpaceHost): number =>
+const countUnloadable = (kind: KindState, host: KindHost): number =>
   host.copies === undefined
     ? 0
-    : shardsOf(space, host).filter((shard) => stateAt(host, shard) === copyState.failing).length
+    : shardsOf(kind, host).filter((shard) => stateAt(host, shard) === copyState.failing).length

@@ -8,11 +8,11 @@
  */
 import type { ShardMove } from "../../../planner/core/model/plan.ts"
 import type { Renewal } from "../../core/messages.ts"
-import type { CoordinatorTurn } from "./coordinatorState.ts"
+import type { CoordinatorStep } from "./coordinatorState.ts"
 import { mayTake } from "./hostCondition.ts"
 import { keptForLoad } from "./hotShards.ts"
-import { ownerOfShard, type Space, type SpaceHost } from "./space.ts"
-import { movesTo } from "./standbys/shardSetCopies.ts"
+import { ownerOfShard, type KindState, type KindHost } from "./kindState.ts"
+import { movesTo } from "./standbys/kindCopies.ts"
 
 /** A rollout ends this long after a host last started or stopped. */
 const quietMillis = 120_000
@@ -23,61 +23,61 @@ const youngMillis = 300_000
 /** What a host may have during a rollout, as multiples of its fair share. */
 const shares = { newMax: 2, oldMin: 1 / 3 }
 
-const isNew = ({ rollout }: Space, { startedAtMillis = -Infinity }: SpaceHost): boolean =>
+const isNew = ({ rollout }: KindState, { startedAtMillis = -Infinity }: KindHost): boolean =>
   rollout !== undefined && startedAtMillis >= rollout.newSinceMillis
 
 /**
  * Takes in the first renewal of a host. The coordinator is replaced during a rollout, so its successor learns of it
  * from the new hosts.
  */
-export const noteStart = ({ nowMillis }: CoordinatorTurn, space: Space, host: SpaceHost, renewal: Renewal): void => {
+export const noteStart = ({ nowMillis }: CoordinatorStep, kind: KindState, host: KindHost, renewal: Renewal): void => {
   const { capacity, rolloutMillis, uptimeMillis } = renewal
   if (uptimeMillis === undefined || capacity === 0) return
   host.startedAtMillis = nowMillis - uptimeMillis
-  const leftMillis = rolloutMillis ?? (isNew(space, host) ? quietMillis : 0)
+  const leftMillis = rolloutMillis ?? (isNew(kind, host) ? quietMillis : 0)
   if (leftMillis <= 0) return
-  space.rollout = {
-    newSinceMillis: Math.min(space.rollout?.newSinceMillis ?? Infinity, host.startedAtMillis),
-    untilMillis: Math.max(space.rollout?.untilMillis ?? -Infinity, nowMillis + leftMillis)
+  kind.rollout = {
+    newSinceMillis: Math.min(kind.rollout?.newSinceMillis ?? Infinity, host.startedAtMillis),
+    untilMillis: Math.max(kind.rollout?.untilMillis ?? -Infinity, nowMillis + leftMillis)
   }
 }
 
 /** A host begins to stop: that continues a rollout, or may begin one. */
-export const noteStop = ({ nowMillis, state }: CoordinatorTurn, space: Space, host: SpaceHost): void => {
+export const noteStop = ({ nowMillis, state }: CoordinatorStep, kind: KindState, host: KindHost): void => {
   if (host.capacity === 0) return
   const ageMax = Math.min(youngMillis, (nowMillis - (host.startedAtMillis ?? -Infinity)) / 2)
-  const starts = [...space.hosts.values()]
+  const starts = [...kind.hosts.values()]
     .filter((other) => mayTake(state, other, nowMillis))
     .map(({ startedAtMillis = -Infinity }) => startedAtMillis)
     .filter((startedAtMillis) => nowMillis - startedAtMillis < ageMax)
-  const continued = isNew(space, host) ? undefined : space.rollout?.newSinceMillis
+  const continued = isNew(kind, host) ? undefined : kind.rollout?.newSinceMillis
   const newSinceMillis = continued ?? Math.min(...starts)
-  space.rollout = newSinceMillis < Infinity ? { newSinceMillis, untilMillis: nowMillis + quietMillis } : undefined
+  kind.rollout = newSinceMillis < Infinity ? { newSinceMillis, untilMillis: nowMillis + quietMillis } : undefined
 }
 
 /** Ends a rollout whose time is over. */
-export const expireRollout = ({ nowMillis }: CoordinatorTurn, space: Space): void => {
-  if (space.rollout === undefined || nowMillis < space.rollout.untilMillis) return
-  space.rollout = undefined
-  space.isPlanDue = true
+export const expireRollout = ({ nowMillis }: CoordinatorStep, kind: KindState): void => {
+  if (kind.rollout === undefined || nowMillis < kind.rollout.untilMillis) return
+  kind.rollout = undefined
+  kind.isPlanDue = true
 }
 
 /** What an answer tells a new host of the rollout. */
-export const tellRollout = (space: Space, host: SpaceHost, nowMillis: number): { rolloutMillis?: number } =>
-  space.rollout !== undefined && isNew(space, host) ? { rolloutMillis: space.rollout.untilMillis - nowMillis } : {}
+export const tellRollout = (kind: KindState, host: KindHost, nowMillis: number): { rolloutMillis?: number } =>
+  kind.rollout !== undefined && isNew(kind, host) ? { rolloutMillis: kind.rollout.untilMillis - nowMillis } : {}
 
 /**
  * The moves of a plan as a rollout wants them: shards of a host that stops go to new hosts, and other moves only fill
  * hosts that have too few.
  */
 export const redirectMoves = (
-  turn: CoordinatorTurn,
-  space: Space,
+  step: CoordinatorStep,
+  kind: KindState,
   planned: ReadonlyArray<ShardMove>
 ): ReadonlyArray<ShardMove> => {
-  if (space.rollout === undefined) return planned
+  if (kind.rollout === undefined) return planned
   const needed = planned.filter(({ cause }) => cause !== "balance")
-  const takers = takersOf(turn, space, needed)
+  const takers = takersOf(step, kind, needed)
   const young = takers.filter((one) => one.isNew)
   const old = takers.filter((one) => !one.isNew)
   if (young.length === 0 || old.length === 0) return planned
@@ -88,7 +88,7 @@ export const redirectMoves = (
     for (const one of takers) one.count += Number(one.name === move.to) - Number(one.name === move.from)
   }
   for (const move of needed) {
-    const to = leavesHost(space, move) ? young.toSorted(byFullness).find(hasRoom) : undefined
+    const to = leavesHost(kind, move) ? young.toSorted(byFullness).find(hasRoom) : undefined
     add({ ...move, to: to?.name ?? move.to })
   }
   for (const to of takers)
@@ -102,7 +102,7 @@ export const redirectMoves = (
 }
 
 /** A host that runs out of time to stop lets its last shards go all at once. */
-const leavesHost = ({ causes }: Space, { cause, from, shard }: ShardMove): boolean =>
+const leavesHost = ({ causes }: KindState, { cause, from, shard }: ShardMove): boolean =>
   cause === "draining" || (from === undefined && causes[shard] === "orphaned")
 
 /** A host that may be given shards. */
@@ -132,24 +132,24 @@ const donorAmong = (takers: ReadonlyArray<Taker>): Taker | undefined =>
   takers.toSorted(byFullness).findLast((one) => one.count > fewest(one) && one.movable.length > 0)
 
 const takersOf = (
-  { nowMillis, state }: CoordinatorTurn,
-  space: Space,
+  { nowMillis, state }: CoordinatorStep,
+  kind: KindState,
   moves: ReadonlyArray<ShardMove>
 ): ReadonlyArray<Taker> => {
-  const { name: spaceName, shards } = space.settings
-  const hosts = [...space.plannedHosts].filter(([, host]) => mayTake(state, host, nowMillis))
+  const { name: kindName, shards } = kind.settings
+  const hosts = [...kind.plannedHosts].filter(([, host]) => mayTake(state, host, nowMillis))
   const capacity = hosts.reduce((sum, [, host]) => sum + host.capacity, 0)
-  const takers = new Map<SpaceHost | undefined, Taker>(
+  const takers = new Map<KindHost | undefined, Taker>(
     hosts.map(([name, host]) => [
       host,
-      { name, isNew: isNew(space, host), share: (shards * host.capacity) / capacity, count: 0, movable: [] }
+      { name, isNew: isNew(kind, host), share: (shards * host.capacity) / capacity, count: 0, movable: [] }
     ])
   )
-  const pins = state.decisions.pins.filter((pin) => pin.space === spaceName)
-  const fixed = new Set([...[...moves, ...pins].map(({ shard }) => shard), ...keptForLoad(space, nowMillis)])
+  const pins = state.decisions.pins.filter((pin) => pin.space === kindName)
+  const fixed = new Set([...[...moves, ...pins].map(({ shard }) => shard), ...keptForLoad(kind, nowMillis)])
   for (let shard = 0; shard < shards; shard++) {
-    const next = movesTo(space, shard) ?? space.slots[space.targets[shard] ?? -1]
-    const taker = takers.get(next ?? ownerOfShard(space, shard))
+    const next = movesTo(kind, shard) ?? kind.slots[kind.targets[shard] ?? -1]
+    const taker = takers.get(next ?? ownerOfShard(kind, shard))
     if (taker === undefined) continue
     taker.count++
     if (next === undefined && !fixed.has(shard)) taker.movable.push(shard)

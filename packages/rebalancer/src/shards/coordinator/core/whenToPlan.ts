@@ -4,15 +4,15 @@
  */
 import type { ExplainedPlan, Plan } from "../../../planner/core/model/plan.ts"
 import { want } from "./askToRenew.ts"
-import type { CoordinatorState, CoordinatorTurn } from "./coordinatorState.ts"
+import type { CoordinatorState, CoordinatorStep } from "./coordinatorState.ts"
 import { conditionOf, mayTake } from "./hostCondition.ts"
+import { clearTarget, type KindState } from "./kindState.ts"
 import { runsShards, takeSnapshot } from "./placeShards.ts"
-import { clearTarget, type Space } from "./space.ts"
 
-/** How long the first plan of a space waits for hosts, in intervals, so that the first host does not get everything. */
+/** How long the first plan of a kind waits for hosts, in intervals, so that the first host does not get everything. */
 const intervalsToSettle = 2
 
-/** How long it waits when the space says how many to expect, in intervals. */
+/** How long it waits when the kind says how many to expect, in intervals. */
 const intervalsToExpect = 10
 
 /** How often plans follow new loads, in intervals. */
@@ -24,90 +24,89 @@ const intervalsBetweenLoads = 10
  */
 const roundsAfterChange = 12
 
-/** Looks whether hosts came, went or changed. Who can no longer take shards is no longer to get any. */
-export const noteHosts = (turn: CoordinatorTurn, space: Space): void => {
-  const { nowMillis, state } = turn
+/** Checks whether hosts came, went or changed. A host that can no longer take shards stops being a target. */
+export const noteHosts = (step: CoordinatorStep, kind: KindState): void => {
+  const { nowMillis, state } = step
   let seen = ""
-  space.hasTakers = false
-  const hasSoundTaker = [...space.hosts.values()].some(
+  kind.hasTakers = false
+  const hasSoundTaker = [...kind.hosts.values()].some(
     (host) => host.probation === undefined && runsShards(host) && conditionOf(state, host, nowMillis) === "active"
   )
-  for (const host of space.hosts.values()) {
+  for (const host of kind.hosts.values()) {
     const condition = conditionOf(state, host, nowMillis)
     host.isBarred = host.probation !== undefined && hasSoundTaker
     seen += `${host.run} ${condition} ${host.capacity} ${host.isBarred}\n`
-    if (mayTake(state, host, nowMillis)) space.hasTakers = true
-    else
-      for (const shard of host.incoming.keys()) if (!mayTake(state, host, nowMillis, shard)) clearTarget(space, shard)
+    if (mayTake(state, host, nowMillis)) kind.hasTakers = true
+    else for (const shard of host.incoming.keys()) if (!mayTake(state, host, nowMillis, shard)) clearTarget(kind, shard)
   }
-  if (seen === space.hostsSeen) return
-  space.hostsSeen = seen
-  space.isPlanDue = true
+  if (seen === kind.hostsSeen) return
+  kind.hostsSeen = seen
+  kind.isPlanDue = true
   // Those that stop wait for somebody to take their shards: they need not once all stop.
-  if (!space.hasTakers) for (const host of space.hosts.values()) if (host.draining) want(turn, host.node)
+  if (!kind.hasTakers) for (const host of kind.hosts.values()) if (host.draining) want(step, host.node)
 }
 
 /** Asks for a plan when one is due. */
-export const requestPlan = (turn: CoordinatorTurn, space: Space): void => {
-  const { effects, nowMillis, state } = turn
-  if (space.isPlanning || !hasSettled(state, space, nowMillis)) return
-  if (space.isPlanDue) space.roundsLeft = roundsAfterChange
-  else if (isMoving(space) || !isNextRoundDue(state, space, nowMillis)) return
-  space.isPlanDue = false
-  space.isUnfinished = false
-  space.hasMoreToCome = false
-  space.isPlanning = true
-  space.plannedAtMillis = nowMillis
-  effects.push({ _tag: "Plan", space: space.settings.name, snapshot: takeSnapshot(turn, space) })
-  if (hasWaitedForFinalizers(space, nowMillis)) space.heldUpUntilMillis = undefined
+export const requestPlan = (step: CoordinatorStep, kind: KindState): void => {
+  const { effects, nowMillis, state } = step
+  if (kind.isPlanning || !hasSettled(state, kind, nowMillis)) return
+  if (kind.isPlanDue) kind.roundsLeft = roundsAfterChange
+  else if (isMoving(kind) || !isNextRoundDue(state, kind, nowMillis)) return
+  kind.isPlanDue = false
+  kind.isUnfinished = false
+  kind.hasMoreToCome = false
+  kind.isPlanning = true
+  kind.plannedAtMillis = nowMillis
+  effects.push({ _tag: "Plan", space: kind.settings.name, snapshot: takeSnapshot(step, kind) })
+  if (hasWaitedForFinalizers(kind, nowMillis)) kind.heldUpUntilMillis = undefined
 }
 
-const hasWaitedForFinalizers = ({ heldUpUntilMillis = Infinity }: Space, nowMillis: number): boolean =>
+const hasWaitedForFinalizers = ({ heldUpUntilMillis = Infinity }: KindState, nowMillis: number): boolean =>
   nowMillis >= heldUpUntilMillis
 
-const isNextRoundDue = ({ timing }: CoordinatorState, space: Space, nowMillis: number): boolean => {
-  const waited = (nowMillis - space.plannedAtMillis) / timing.intervalMillis
+const isNextRoundDue = ({ timing }: CoordinatorState, kind: KindState, nowMillis: number): boolean => {
+  const waited = (nowMillis - kind.plannedAtMillis) / timing.intervalMillis
   return (
-    space.isUnfinished ||
-    hasWaitedForFinalizers(space, nowMillis) ||
-    (space.hasMoreToCome && waited >= 1) ||
-    (space.loads.isNew && waited >= intervalsBetweenLoads)
+    kind.isUnfinished ||
+    hasWaitedForFinalizers(kind, nowMillis) ||
+    (kind.hasMoreToCome && waited >= 1) ||
+    (kind.loads.isNew && waited >= intervalsBetweenLoads)
   )
 }
 
 /** Notes whether the planner would move more if it were asked again. */
-export const noteRest = (space: Space, plan: Plan | ExplainedPlan): void => {
-  if (space.roundsLeft === 0 || !("hot" in plan)) return
-  space.hasMoreToCome = plan.hot.some(({ reason: { _tag } }) => _tag === "shardsRest" || _tag === "laterPlan")
-  if (space.hasMoreToCome) space.roundsLeft--
+export const noteRest = (kind: KindState, plan: Plan | ExplainedPlan): void => {
+  if (kind.roundsLeft === 0 || !("hot" in plan)) return
+  kind.hasMoreToCome = plan.hot.some(({ reason: { _tag } }) => _tag === "shardsRest" || _tag === "laterPlan")
+  if (kind.hasMoreToCome) kind.roundsLeft--
 }
 
-const isMoving = ({ copies, moving, queue, targeted }: Space): boolean =>
+const isMoving = ({ copies, moving, queue, targeted }: KindState): boolean =>
   queue.length + moving.size + targeted + (copies?.learners.size ?? 0) > 0
 
 /** Whether every shard has an owner or is held back, none is on the move, and no plan is due. */
-export const isAtRest = (space: Space): boolean =>
-  space.unowned === space.heldBack.size &&
-  !isMoving(space) &&
-  !space.isPlanDue &&
-  !space.isPlanning &&
-  !space.isUnfinished &&
-  space.copies?.isPlacementDue !== true
+export const isAtRest = (kind: KindState): boolean =>
+  kind.unowned === kind.heldBack.size &&
+  !isMoving(kind) &&
+  !kind.isPlanDue &&
+  !kind.isPlanning &&
+  !kind.isUnfinished &&
+  kind.copies?.isPlacementDue !== true
 
-const hasSettled = (state: CoordinatorState, space: Space, nowMillis: number): boolean => {
-  if (space.hasResumed === true) return true
-  const { expect } = space.settings
-  const waited = (nowMillis - space.beganAtMillis) / state.timing.intervalMillis
-  const hasWaited = waited >= intervalsToSettle || expectsNoMore(state, space)
+const hasSettled = (state: CoordinatorState, kind: KindState, nowMillis: number): boolean => {
+  if (kind.hasResumed === true) return true
+  const { expect } = kind.settings
+  const waited = (nowMillis - kind.beganAtMillis) / state.timing.intervalMillis
+  const hasWaited = waited >= intervalsToSettle || expectsNoMore(state, kind)
   // `expect` is for the first placement. A later coordinator may have taken over from a host that is dead.
-  if (expect === undefined || (space.isEstablished && hasWaited)) return hasWaited
-  return waited >= intervalsToExpect || [...space.hosts.values()].filter(runsShards).length >= expect
+  if (expect === undefined || (kind.isEstablished && hasWaited)) return hasWaited
+  return waited >= intervalsToExpect || [...kind.hosts.values()].filter(runsShards).length >= expect
 }
 
 /** Whether all hosts of the previous coordinator have reported or died, or this process is the only one. */
 const expectsNoMore = (
   { isLocal, members, record, unreportedAreFreeAtMillis }: CoordinatorState,
-  space: Space
+  kind: KindState
 ): boolean =>
-  (record.accountedAtMillis !== undefined && record.wasRunning && space.beganAtMillis < unreportedAreFreeAtMillis) ||
-  (isLocal && members.size === 1 && space.hasTakers)
+  (record.accountedAtMillis !== undefined && record.wasRunning && kind.beganAtMillis < unreportedAreFreeAtMillis) ||
+  (isLocal && members.size === 1 && kind.hasTakers)

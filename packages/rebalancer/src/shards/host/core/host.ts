@@ -7,7 +7,7 @@
  */
 import type { Answer, Ask } from "../../core/messages.ts"
 import { emptyOwnerTable } from "../../core/ownerTable.ts"
-import type { DropReason, HostEffect, HostEvent, HostOptions, HostState, HostTurn } from "./hostState.ts"
+import type { DropReason, HostEffect, HostEvent, HostOptions, HostState, HostStep } from "./hostState.ts"
 import { endLeases, takeLeases } from "./leaseShards.ts"
 import { stopWork, workEnded, workInterrupted } from "./letGo.ts"
 import { obeys } from "./newestTerm.ts"
@@ -28,7 +28,7 @@ export const startHost = (options: HostOptions, nowMillis: number): HostState =>
   intervalMillis: options.intervalMillis,
   renewAtMillis: nowMillis,
   renewedAtMillis: Number.NEGATIVE_INFINITY,
-  lookAtMillis: Number.POSITIVE_INFINITY,
+  checkAtMillis: Number.POSITIVE_INFINITY,
   draining: false,
   leaving: false,
   loads: undefined,
@@ -40,94 +40,94 @@ export const startHost = (options: HostOptions, nowMillis: number): HostState =>
 
 /** Applies one event, and returns what to do in order. */
 export const stepHost = (state: HostState, event: HostEvent, nowMillis: number): ReadonlyArray<HostEffect> => {
-  const turn: HostTurn = { state, nowMillis, effects: [] }
-  endLeases(turn)
-  react(turn, event)
-  return turn.effects
+  const step: HostStep = { state, nowMillis, effects: [] }
+  endLeases(step)
+  react(step, event)
+  return step.effects
 }
 
 /** When the host next wants a `Tick`; infinite while it has nothing to do. */
-export const hostDeadlineMillis = ({ coordinator, lookAtMillis, renewAtMillis }: HostState): number =>
-  coordinator === undefined ? lookAtMillis : Math.min(lookAtMillis, renewAtMillis)
+export const hostDeadlineMillis = ({ coordinator, checkAtMillis, renewAtMillis }: HostState): number =>
+  coordinator === undefined ? checkAtMillis : Math.min(checkAtMillis, renewAtMillis)
 
-const react = (turn: HostTurn, event: HostEvent): void => {
-  const { state } = turn
+const react = (step: HostStep, event: HostEvent): void => {
+  const { state } = step
   switch (event._tag) {
     case "Tick":
-      return renewWhenDue(turn)
+      return renewWhenDue(step)
     case "LeaderKnown":
-      return followLeader(turn, event.node)
+      return followLeader(step, event.node)
     case "Asked":
-      return takeAsk(turn, event.from, event.ask)
+      return takeAsk(step, event.from, event.ask)
     case "Answered":
-      return takeAnswer(turn, event.answer)
+      return takeAnswer(step, event.answer)
     case "WorkChanged":
-      return noteWork(turn, event)
+      return noteWork(step, event)
     case "WorkInterrupted":
-      return workInterrupted(turn, event.shard, event.token)
+      return workInterrupted(step, event.shard, event.token)
     case "WorkEnded":
-      return workEnded(turn, event.shard, event.token)
+      return workEnded(step, event.shard, event.token)
     case "Refresh":
-      return renewSoon(turn)
+      return renewSoon(step)
     case "Drain":
       state.draining = event.draining
-      return renewSoon(turn)
+      return renewSoon(step)
     case "Reported":
       state.report = event.report
       return
     case "CopiesChanged":
       state.copies = event.copies
-      return renewSoon(turn)
+      return renewSoon(step)
     case "Measured":
       state.loads = event.loads
       return
     case "Leave":
-      return leave(turn, event.atMost)
+      return leave(step, event.atMost)
   }
 }
 
 /** The coordinator hears of a failure at once, and of a start only while `ready` waits for it. */
-const noteWork = (turn: HostTurn, { shard, token, work }: Extract<HostEvent, { _tag: "WorkChanged" }>): void => {
-  const hosted = turn.state.shards.get(shard)
+const noteWork = (step: HostStep, { shard, token, work }: Extract<HostEvent, { _tag: "WorkChanged" }>): void => {
+  const hosted = step.state.shards.get(shard)
   if (hosted?.token !== token || hosted.work === work) return
   hosted.work = work
-  if (work === "failing" || turn.state.isReady !== true) renewSoon(turn)
+  if (work === "failing" || step.state.isReady !== true) renewSoon(step)
 }
 
-const followLeader = (turn: HostTurn, node: string | undefined): void => {
-  if (turn.state.coordinator === node) return
-  turn.state.coordinator = node
-  renewSoon(turn)
+const followLeader = (step: HostStep, node: string | undefined): void => {
+  if (step.state.coordinator === node) return
+  step.state.coordinator = node
+  renewSoon(step)
 }
 
-const takeAsk = (turn: HostTurn, from: string, { by, term }: Ask): void => {
-  const { state } = turn
-  if (state.options.obeysOnlyLeader === true && from !== state.coordinator) return drop(turn, "notLeader")
+const takeAsk = (step: HostStep, from: string, { by, term }: Ask): void => {
+  const { state } = step
+  if (state.options.obeysOnlyLeader === true && from !== state.coordinator) return drop(step, "notLeader")
   if (obeys(state, term, by)) state.coordinator = from
-  else drop(turn, "oldTerm")
+  else drop(step, "oldTerm")
   // A leader whose term is too low learns the right one from the renewal.
-  if (from === state.coordinator) renewSoon(turn)
+  if (from === state.coordinator) renewSoon(step)
 }
 
-const takeAnswer = (turn: HostTurn, answer: Answer): void => {
-  const { effects, state } = turn
-  if (answer.run !== state.options.run) return drop(turn, "otherRun")
-  if (!obeys(state, answer.term, answer.by)) return drop(turn, "oldTerm")
-  if (answer._tag === "Leases") return takeLeases(turn, answer)
+const takeAnswer = (step: HostStep, answer: Answer): void => {
+  const { effects, state } = step
+  if (answer.run !== state.options.run) return drop(step, "otherRun")
+  if (!obeys(state, answer.term, answer.by)) return drop(step, "oldTerm")
+  if (answer._tag === "Leases") return takeLeases(step, answer)
   if (JSON.stringify(state.refused) !== JSON.stringify(answer.reason))
     effects.push({ _tag: "Refused", reason: answer.reason })
   state.refused = answer.reason
 }
 
-const drop = ({ effects }: HostTurn, reason: DropReason): void => {
+const drop = ({ effects }: HostStep, reason: DropReason): void => {
   effects.push({ _tag: "Dropped", reason })
 }
 
-const leave = (turn: HostTurn, atMost = Infinity): void => {
-  turn.state.leaving = true
-  for (const [shard, hosted] of turn.state.shards) {
-    if (hosted.phase === "running") stopWork(turn, shard, hosted, "leaving")
-    if (turn.effects.length >= atMost) break
+const leave = (step: HostStep, atMost = Infinity): void => {
+  step.state.leaving = true
+  for (const [shard, hosted] of step.state.shards) {
+    if (hosted.phase === "running") stopWork(step, shard, hosted, "leaving")
+    if (step.effects.length >= atMost) break
   }
-  renewSoon(turn)
+  renewSoon(step)
 }

@@ -81,7 +81,7 @@ export type CopiesEffect =
   /** The states or the roles have changed: tell the coordinator. */
   | { readonly _tag: "Changed" }
 
-interface Turn {
+interface Transition {
   readonly state: CopiesState
   readonly nowMillis: number
   readonly effects: Array<CopiesEffect>
@@ -112,11 +112,11 @@ export const startCopies = (options: CopiesOptions): CopiesState => ({
 
 /** Applies one event, and returns what to do in order. */
 export const stepCopies = (state: CopiesState, event: CopiesEvent, nowMillis: number): ReadonlyArray<CopiesEffect> => {
-  const turn: Turn = { state, nowMillis, effects: [], hasChanged: false }
-  react(turn, event)
-  if (!turn.hasChanged) return turn.effects
-  beginLoads(turn)
-  return [...turn.effects, { _tag: "Changed" }]
+  const transition: Transition = { state, nowMillis, effects: [], hasChanged: false }
+  react(transition, event)
+  if (!transition.hasChanged) return transition.effects
+  beginLoads(transition)
+  return [...transition.effects, { _tag: "Changed" }]
 }
 
 /** How far a copy has come. One that only waits for its turn to load counts as none. */
@@ -134,32 +134,32 @@ export const writeStates = ({ copies, options }: CopiesState): string =>
 /** Whether the copy can answer reads. */
 export const hasCaughtUp = ({ closedMillis }: Copy): boolean => closedMillis > Number.NEGATIVE_INFINITY
 
-const react = (turn: Turn, event: CopiesEvent): void => {
-  const { state } = turn
-  if (event._tag === "Tick") return tick(turn)
-  if (event._tag === "Assigned") return assign(turn, event.roles ?? standbysOnly(state))
+const react = (transition: Transition, event: CopiesEvent): void => {
+  const { state } = transition
+  if (event._tag === "Tick") return tick(transition)
+  if (event._tag === "Assigned") return assign(transition, event.roles ?? standbysOnly(state))
   const copy = state.copies.get(event.shard)
   switch (event._tag) {
     case "Owned":
-      return own(turn, event.shard)
+      return own(transition, event.shard)
     case "Released":
       // The state stays until the coordinator has said what becomes of it.
       return void state.owned.delete(event.shard)
     case "Awaited":
       if (copy?.isOpen !== true) return
       copy.isAwaited = true
-      return copy.step === undefined ? serveWaiting(turn, copy) : undefined
+      return copy.step === undefined ? serveWaiting(transition, copy) : undefined
     case "Ended":
-      if (copy?.step?.id === event.step) endStep(turn, copy, copy.step.beganAtMillis, event.result)
+      if (copy?.step?.id === event.step) endStep(transition, copy, copy.step.beganAtMillis, event.result)
   }
 }
 
-const own = (turn: Turn, shard: number): void => {
-  const copy = turn.state.copies.get(shard)
-  turn.state.owned.add(shard)
-  if (copy === undefined) add(turn, shard)
-  else if (copy.step === undefined && !copy.isOpen) copy.dueMillis = turn.nowMillis
-  turn.hasChanged = true
+const own = (transition: Transition, shard: number): void => {
+  const copy = transition.state.copies.get(shard)
+  transition.state.owned.add(shard)
+  if (copy === undefined) add(transition, shard)
+  else if (copy.step === undefined && !copy.isOpen) copy.dueMillis = transition.nowMillis
+  transition.hasChanged = true
 }
 
 /** Without roles from the coordinator, standbys stay, none is added, and a shard that has left is dropped. */
@@ -170,18 +170,18 @@ const standbysOnly = ({ copies, roles }: CopiesState): string =>
 
 const loadingRoles: ReadonlySet<string> = new Set([copyRole.next, copyRole.learner, copyRole.standby])
 
-const assign = (turn: Turn, roles: string): void => {
-  const { copies, options, owned } = turn.state
-  turn.hasChanged = roles !== turn.state.roles
-  turn.state.roles = roles
+const assign = (transition: Transition, roles: string): void => {
+  const { copies, options, owned } = transition.state
+  transition.hasChanged = roles !== transition.state.roles
+  transition.state.roles = roles
   for (let shard = 0; shard < options.shards; shard++) {
     const role = roles[shard] ?? copyRole.none
     if (!copies.has(shard)) {
-      if (loadingRoles.has(role)) add(turn, shard)
+      if (loadingRoles.has(role)) add(transition, shard)
     } else if (role === copyRole.none && !owned.has(shard)) {
       copies.delete(shard)
-      turn.effects.push({ _tag: "Close", shard, reason: "the copy is no longer needed here" })
-      turn.hasChanged = true
+      transition.effects.push({ _tag: "Close", shard, reason: "the copy is no longer needed here" })
+      transition.hasChanged = true
     }
   }
 }
@@ -195,84 +195,86 @@ const unloaded = {
   isWarm: false
 } as const
 
-const add = (turn: Turn, shard: number): void => {
-  const fresh = { shard, dueMillis: turn.nowMillis, failures: 0, timeouts: 0, lastError: undefined }
-  turn.state.copies.set(shard, { ...unloaded, ...fresh })
-  turn.hasChanged = true
+const add = (transition: Transition, shard: number): void => {
+  const fresh = { shard, dueMillis: transition.nowMillis, failures: 0, timeouts: 0, lastError: undefined }
+  transition.state.copies.set(shard, { ...unloaded, ...fresh })
+  transition.hasChanged = true
 }
 
 /** Opens shards that are or will be owned here at once, and the others while there is room, learners first. */
-const beginLoads = (turn: Turn): void => {
-  const { copies, options, owned, roles } = turn.state
+const beginLoads = (transition: Transition): void => {
+  const { copies, options, owned, roles } = transition.state
   const isUrgent = ({ shard }: Copy) => owned.has(shard) || roles[shard] === copyRole.next
   const loading = [...copies.values()].filter((copy) => !hasCaughtUp(copy))
-  const waiting = loading.filter((copy) => !copy.isOpen && copy.step === undefined && copy.dueMillis <= turn.nowMillis)
+  const waiting = loading.filter(
+    (copy) => !copy.isOpen && copy.step === undefined && copy.dueMillis <= transition.nowMillis
+  )
   const room = options.loadsAtOnce - loading.filter((copy) => copy.step !== undefined && !isUrgent(copy)).length
   // Copies that keep failing must not hold up the others.
   const rank = ({ failures, shard }: Copy) => 2 * failures + (roles[shard] === copyRole.learner ? 0 : 1)
   const others = waiting.filter((copy) => !isUrgent(copy)).toSorted((one, other) => rank(one) - rank(other))
   for (const copy of [...waiting.filter(isUrgent), ...others.slice(0, Math.max(0, room))]) {
-    beginStep(turn, copy)
-    turn.hasChanged = true
+    beginStep(transition, copy)
+    transition.hasChanged = true
   }
 }
 
-const tick = (turn: Turn): void => {
-  const { nowMillis, state } = turn
+const tick = (transition: Transition): void => {
+  const { nowMillis, state } = transition
   state.tickAtMillis = Number.POSITIVE_INFINITY
   let mayLoad = false
   for (const copy of state.copies.values()) {
     if (copy.isWarm && nowMillis - copy.closedMillis > state.options.leaseMillis) {
       copy.isWarm = false
-      turn.hasChanged = true
+      transition.hasChanged = true
     }
-    if (copy.isWarm) wakeAt(turn, copy.closedMillis + state.options.leaseMillis + 1)
-    if (nowMillis < copy.dueMillis) wakeAt(turn, copy.dueMillis)
-    else if (copy.step !== undefined) timeOut(turn, copy)
-    else if (copy.isOpen) beginStep(turn, copy)
+    if (copy.isWarm) wakeAt(transition, copy.closedMillis + state.options.leaseMillis + 1)
+    if (nowMillis < copy.dueMillis) wakeAt(transition, copy.dueMillis)
+    else if (copy.step !== undefined) timeOut(transition, copy)
+    else if (copy.isOpen) beginStep(transition, copy)
     else mayLoad = true
   }
-  if (mayLoad) beginLoads(turn)
+  if (mayLoad) beginLoads(transition)
 }
 
 /** Each timeout doubles the limit, so that a state which needs longer than `warmUp` is loaded in the end. */
 const limitMillis = ({ options }: CopiesState, { timeouts }: Copy): number => options.warmUpMillis * 2 ** timeouts
 
-const beginStep = (turn: Turn, copy: Copy): void => {
-  const { effects, nowMillis, state } = turn
+const beginStep = (transition: Transition, copy: Copy): void => {
+  const { effects, nowMillis, state } = transition
   copy.step = { id: ++state.lastStep, beganAtMillis: nowMillis }
   copy.isAwaited = false
-  schedule(turn, copy, nowMillis + limitMillis(state, copy))
+  schedule(transition, copy, nowMillis + limitMillis(state, copy))
   effects.push({ _tag: copy.isOpen ? "CatchUp" : "Open", shard: copy.shard, step: copy.step.id })
 }
 
-const timeOut = (turn: Turn, copy: Copy): void => {
-  const error = `${copy.isOpen ? "catchUp" : "open"} did not end within ${limitMillis(turn.state, copy) / 1000} s`
+const timeOut = (transition: Transition, copy: Copy): void => {
+  const error = `${copy.isOpen ? "catchUp" : "open"} did not end within ${limitMillis(transition.state, copy) / 1000} s`
   copy.timeouts++
-  discard(turn, copy, error)
+  discard(transition, copy, error)
 }
 
-const endStep = (turn: Turn, copy: Copy, beganAtMillis: number, result: StepResult): void => {
+const endStep = (transition: Transition, copy: Copy, beganAtMillis: number, result: StepResult): void => {
   const before = stateOfCopy(copy)
   const wasLoading = !hasCaughtUp(copy)
   copy.step = undefined
   if (result._tag === "Opened") {
     copy.isOpen = true
-    return beginStep(turn, copy)
+    return beginStep(transition, copy)
   }
   if (result._tag === "Failed") {
-    if (copy.isOpen) retryCatchUp(turn, copy, result.error)
-    else discard(turn, copy, result.error)
-  } else if (result.position === "reopen") discard(turn, copy, `catchUp returned "reopen"`)
+    if (copy.isOpen) retryCatchUp(transition, copy, result.error)
+    else discard(transition, copy, result.error)
+  } else if (result.position === "reopen") discard(transition, copy, `catchUp returned "reopen"`)
   else if (result.position < copy.position)
-    discard(turn, copy, `catchUp returned position ${result.position} after ${copy.position}`)
-  else noteCaughtUp(turn, copy, beganAtMillis, result.position)
-  turn.hasChanged ||= wasLoading || stateOfCopy(copy) !== before
+    discard(transition, copy, `catchUp returned position ${result.position} after ${copy.position}`)
+  else noteCaughtUp(transition, copy, beganAtMillis, result.position)
+  transition.hasChanged ||= wasLoading || stateOfCopy(copy) !== before
 }
 
 /** A copy's age counts from when its catch-up began, because that may have missed any later write. */
-const noteCaughtUp = (turn: Turn, copy: Copy, beganAtMillis: number, position: number): void => {
-  const { intervalMillis } = turn.state.options
+const noteCaughtUp = (transition: Transition, copy: Copy, beganAtMillis: number, position: number): void => {
+  const { intervalMillis } = transition.state.options
   Object.assign(copy, {
     closedMillis: beganAtMillis,
     position,
@@ -280,45 +282,49 @@ const noteCaughtUp = (turn: Turn, copy: Copy, beganAtMillis: number, position: n
     timeouts: 0,
     lastError: undefined
   })
-  copy.isWarm ||= turn.nowMillis - beganAtMillis < Math.max(intervalMillis, quickMillis)
-  turn.effects.push({ _tag: "CaughtUp", shard: copy.shard, position })
-  if (copy.isAwaited || !copy.isWarm) return beginStep(turn, copy)
+  copy.isWarm ||= transition.nowMillis - beganAtMillis < Math.max(intervalMillis, quickMillis)
+  transition.effects.push({ _tag: "CaughtUp", shard: copy.shard, position })
+  if (copy.isAwaited || !copy.isWarm) return beginStep(transition, copy)
   const offset = ((copy.shard % momentsPerInterval) * intervalMillis) / momentsPerInterval
-  schedule(turn, copy, (Math.floor((beganAtMillis + 1 - offset) / intervalMillis) + 1) * intervalMillis + offset)
+  schedule(transition, copy, (Math.floor((beganAtMillis + 1 - offset) / intervalMillis) + 1) * intervalMillis + offset)
 }
 
-const retryCatchUp = (turn: Turn, copy: Copy, error: string): void => {
-  fail(turn, copy, error)
-  schedule(turn, copy, turn.nowMillis + Math.min(copy.failures, 2) * turn.state.options.intervalMillis)
-  if (copy.isAwaited) serveWaiting(turn, copy)
+const retryCatchUp = (transition: Transition, copy: Copy, error: string): void => {
+  fail(transition, copy, error)
+  schedule(
+    transition,
+    copy,
+    transition.nowMillis + Math.min(copy.failures, 2) * transition.state.options.intervalMillis
+  )
+  if (copy.isAwaited) serveWaiting(transition, copy)
 }
 
-const serveWaiting = (turn: Turn, copy: Copy): void => {
-  if (copy.failures === 0) beginStep(turn, copy)
-  else schedule(turn, copy, Math.min(copy.dueMillis, turn.nowMillis + retryMillis))
+const serveWaiting = (transition: Transition, copy: Copy): void => {
+  if (copy.failures === 0) beginStep(transition, copy)
+  else schedule(transition, copy, Math.min(copy.dueMillis, transition.nowMillis + retryMillis))
 }
 
 /** Throws the state away, to open it again. */
-const discard = (turn: Turn, copy: Copy, error: string): void => {
+const discard = (transition: Transition, copy: Copy, error: string): void => {
   const pauseMillis = hasCaughtUp(copy) ? 0 : reopenMillis.first * 2 ** copy.failures
-  fail(turn, copy, error)
-  turn.effects.push({ _tag: "Close", shard: copy.shard, reason: error })
+  fail(transition, copy, error)
+  transition.effects.push({ _tag: "Close", shard: copy.shard, reason: error })
   Object.assign(copy, unloaded)
-  schedule(turn, copy, turn.nowMillis + Math.min(pauseMillis, reopenMillis.longest))
-  turn.hasChanged = true
+  schedule(transition, copy, transition.nowMillis + Math.min(pauseMillis, reopenMillis.longest))
+  transition.hasChanged = true
 }
 
-const fail = ({ effects }: Turn, copy: Copy, error: string): void => {
+const fail = ({ effects }: Transition, copy: Copy, error: string): void => {
   copy.failures++
   copy.lastError = error
   effects.push({ _tag: "Failed", shard: copy.shard, error })
 }
 
-const schedule = (turn: Turn, copy: Copy, dueMillis: number): void => {
+const schedule = (transition: Transition, copy: Copy, dueMillis: number): void => {
   copy.dueMillis = dueMillis
-  wakeAt(turn, dueMillis)
+  wakeAt(transition, dueMillis)
 }
 
-const wakeAt = ({ state }: Turn, millis: number): void => {
+const wakeAt = ({ state }: Transition, millis: number): void => {
   state.tickAtMillis = Math.min(state.tickAtMillis, millis)
 }

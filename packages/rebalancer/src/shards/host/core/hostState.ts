@@ -1,4 +1,4 @@
-/** State, events and effects of a host: one process that runs shards of one space. */
+/** State, events and effects of a host: one process that runs shards of one kind. */
 import type { HostCopies } from "../../core/copyMessages.ts"
 import type {
   Answer,
@@ -8,13 +8,13 @@ import type {
   RefusalReason,
   Renewal,
   ShardLoads,
-  SpaceSettings
+  KindSettings
 } from "../../core/messages.ts"
 import type { OwnerTable } from "../../core/ownerTable.ts"
 
 /** What a host is started with. */
 export interface HostOptions {
-  readonly space: SpaceSettings
+  readonly space: KindSettings
   /** Unique for every process start, for instance a UUID. */
   readonly run: string
   /** The name under which this process can be proven dead. */
@@ -145,15 +145,15 @@ export interface HostState {
   intervalMillis: number
   renewAtMillis: number
   renewedAtMillis: number
-  /** When to look for leases that ran out and finalizers that had their time: never later than the first of them. */
-  lookAtMillis: number
+  /** When to check for expired leases and for finalizers that have timed out. Never later than the first of them. */
+  checkAtMillis: number
   draining: boolean
   leaving: boolean
   /** Loads that the coordinator has not been told. */
   loads: ShardLoads | undefined
   /** A report that the coordinator has not been sent. */
   report: HostReport | undefined
-  /** What the newest answer said of the space: see `Leases`. */
+  /** What the newest answer said of the kind: see `Leases`. */
   hasOthers: boolean
   isSettled: boolean
   isReady?: boolean
@@ -166,7 +166,7 @@ export interface HostState {
 }
 
 /** One event at a host. */
-export interface HostTurn {
+export interface HostStep {
   readonly state: HostState
   readonly nowMillis: number
   readonly effects: Array<HostEffect>

@@ -24,16 +24,16 @@ import { tokensPerList } from "../../core/messageSize.ts"
 import { takeChanges } from "../../core/ownerTable.ts"
 import { leaseEndMillis } from "../../core/timing.ts"
 import { eachToken } from "../../core/tokenList.ts"
-import type { HostedShard, HostState, HostTurn } from "./hostState.ts"
+import type { HostedShard, HostState, HostStep } from "./hostState.ts"
 import { giveBack, letGoOverdue, stopWork } from "./letGo.ts"
 import { noteAnswered, renewSoon } from "./renewLeases.ts"
 
 /** Takes in an answer of the newest coordinator. */
-export const takeLeases = (turn: HostTurn, answer: Leases): void => {
-  const { nowMillis, state } = turn
+export const takeLeases = (step: HostStep, answer: Leases): void => {
+  const { nowMillis, state } = step
   const { listing, sentAtMillis } = answer
   const isMore = noteAnswered(state, sentAtMillis)
-  if (isMore || answer.more) renewSoon(turn)
+  if (isMore || answer.more) renewSoon(step)
   state.intervalMillis = answer.intervalMillis
   state.refused = undefined
   state.hasOthers = answer.hasOthers
@@ -51,7 +51,7 @@ export const takeLeases = (turn: HostTurn, answer: Leases): void => {
     sentAtMillis: Math.max(heard.sentAtMillis, sentAtMillis),
     version: isNew ? listing.version : heard.version
   }
-  if (isNew) takeListing(turn, listing, untilMillis)
+  if (isNew) takeListing(step, listing, untilMillis)
   takeGrace(state, answer)
   state.isReady = answer.isReady
 }
@@ -73,18 +73,18 @@ const takeGrace = ({ options, shards, term }: HostState, { graceMillis, sentAtMi
  */
 const continues = (listing: Listing, version: number): boolean => listing.since <= version && version <= listing.version
 
-const takeListing = (turn: HostTurn, { run, since, stop }: Listing, untilMillis: number): void => {
-  const { options, shards } = turn.state
+const takeListing = (step: HostStep, { run, since, stop }: Listing, untilMillis: number): void => {
+  const { options, shards } = step.state
   // A listing from 0 replaces all earlier ones. A shard that it omits is no longer renewed, and stops when its lease expires.
   if (since === 0) for (const hosted of shards.values()) hosted.isListed = false
-  eachToken(run, options.space.shards, (shard, token) => runShard(turn, shard, token))
+  eachToken(run, options.space.shards, (shard, token) => runShard(step, shard, token))
   eachToken(stop, options.space.shards, (shard, token) => {
-    markListed(turn.state, shard, token)
-    giveBack(turn, shard, token)
+    markListed(step.state, shard, token)
+    giveBack(step, shard, token)
   })
   for (const hosted of shards.values())
     if (hosted.isListed) hosted.leasedUntilMillis = Math.max(hosted.leasedUntilMillis, untilMillis)
-  turn.state.lookAtMillis = Math.min(turn.state.lookAtMillis, untilMillis)
+  step.state.checkAtMillis = Math.min(step.state.checkAtMillis, untilMillis)
 }
 
 /** Returns whether the shard is owned here under this token. */
@@ -95,11 +95,11 @@ const markListed = ({ shards }: HostState, shard: number, token: number): boolea
   return true
 }
 
-const runShard = (turn: HostTurn, shard: number, token: number): void => {
-  const { effects, state } = turn
+const runShard = (step: HostStep, shard: number, token: number): void => {
+  const { effects, state } = step
   if (markListed(state, shard, token)) return
   if (state.shards.has(shard) || state.leaving || token <= (state.spentTokens[shard] ?? 0))
-    return giveBack(turn, shard, token)
+    return giveBack(step, shard, token)
   state.spentTokens[shard] = token
   state.letGo.delete(shard)
   state.shards.set(shard, {
@@ -131,17 +131,17 @@ export const leaseLeftMillis = (
 }
 
 /** Stops every shard whose lease ran out, and lets go of those whose finalizers had their time. */
-export const endLeases = (turn: HostTurn): void => {
-  const { nowMillis, state } = turn
-  if (nowMillis < state.lookAtMillis) return
-  state.lookAtMillis = Number.POSITIVE_INFINITY
+export const endLeases = (step: HostStep): void => {
+  const { nowMillis, state } = step
+  if (nowMillis < state.checkAtMillis) return
+  state.checkAtMillis = Number.POSITIVE_INFINITY
   for (const [shard, hosted] of state.shards) {
     if (hosted.phase !== "ending" && nowMillis >= ownedUntilMillis(hosted)) {
-      if (hosted.phase === "running") stopWork(turn, shard, hosted, "leaseRanOut")
+      if (hosted.phase === "running") stopWork(step, shard, hosted, "leaseRanOut")
       hosted.phase = "ending"
     }
-    if (nowMillis >= hosted.letGoAtMillis) letGoOverdue(turn, shard, hosted)
+    if (nowMillis >= hosted.letGoAtMillis) letGoOverdue(step, shard, hosted)
     const next = hosted.phase === "ending" ? hosted.letGoAtMillis : ownedUntilMillis(hosted)
-    state.lookAtMillis = Math.min(state.lookAtMillis, next)
+    state.checkAtMillis = Math.min(state.checkAtMillis, next)
   }
 }

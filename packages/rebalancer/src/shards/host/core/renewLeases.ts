@@ -6,10 +6,10 @@
  */
 import type { HostWork, Renewal, ShardLoads } from "../../core/messages.ts"
 import { listBytesMax, tokensPerList } from "../../core/messageSize.ts"
-import type { HostState, HostTurn } from "./hostState.ts"
+import type { HostState, HostStep } from "./hostState.ts"
 
 /** Sends a renewal when it is time. Nobody is asked while nobody is known to coordinate. */
-export const renewWhenDue = ({ effects, nowMillis, state }: HostTurn): void => {
+export const renewWhenDue = ({ effects, nowMillis, state }: HostStep): void => {
   if (state.coordinator === undefined || nowMillis < state.renewAtMillis) return
   state.renewedAtMillis = nowMillis
   state.renewAtMillis = nowMillis + state.intervalMillis
@@ -20,7 +20,7 @@ export const renewWhenDue = ({ effects, nowMillis, state }: HostTurn): void => {
  * Renews at the next `Tick`, which is due now: all news of one moment travel together. Renewals are a millisecond
  * apart, as their times tell them apart.
  */
-export const renewSoon = ({ nowMillis, state }: HostTurn): void => {
+export const renewSoon = ({ nowMillis, state }: HostStep): void => {
   state.renewAtMillis = Math.min(state.renewAtMillis, Math.max(nowMillis, state.renewedAtMillis + 1))
 }
 

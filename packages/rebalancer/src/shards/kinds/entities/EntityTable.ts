@@ -75,8 +75,11 @@ export interface EntityTableOptions<Handlers> {
 }
 
 /** With its attributes built in: `Metric.withAttributes` makes a context at each update. */
-const entitiesGauge = (space: string) =>
-  Metric.gauge("shards_entities", { description: "Entities that are live in this process", attributes: { space } })
+const entitiesGauge = (kind: string) =>
+  Metric.gauge("shards_entities", {
+    description: "Entities that are live in this process",
+    attributes: { space: kind }
+  })
 
 /** After so many entities or streams, timers and sockets get their turn. */
 const perTurn = 200

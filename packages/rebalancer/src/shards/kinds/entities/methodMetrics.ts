@@ -7,17 +7,17 @@ export interface MethodMetrics extends QueuedMethod {
   readonly observe: (millis: number) => void
 }
 
-const handlerSeconds = (space: string, method: string) =>
+const handlerSeconds = (kind: string, method: string) =>
   Metric.histogram("shards_handler_seconds", {
     description: "Time that the handlers of entities took, without the wait for their key's turn",
     boundaries: [0.001, 0.005, 0.01, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 60],
-    attributes: { space, method }
+    attributes: { space: kind, method }
   })
 
-const waitingCalls = (space: string, method: string) =>
+const waitingCalls = (kind: string, method: string) =>
   Metric.gauge("shards_waiting_calls", {
     description: "Calls that are waiting for their key's turn, or for their entity to be built",
-    attributes: { space, method }
+    attributes: { space: kind, method }
   })
 
 /** The metrics of each method of a kind, which appear with the method's first call. */

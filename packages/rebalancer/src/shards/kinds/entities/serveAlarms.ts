@@ -8,7 +8,7 @@ import { Cause, Clock, DateTime, Effect, Option, Predicate, Random, Result, type
 
 import type { Reply } from "../../calls/Attempt.ts"
 import { makeCallQueue } from "../../calls/callQueue.ts"
-import { patientMillis } from "../../calls/oneAtATime.ts"
+import { longWaitMillis } from "../../calls/oneAtATime.ts"
 import { reportDefects } from "../../calls/reportDefects.ts"
 import { decodeThrown, decodeValue, describeThrown, encodeValue } from "../../calls/values.ts"
 import { shardOfKey } from "../../core/shardOfKey.ts"
@@ -175,7 +175,7 @@ export const serveAlarms = Effect.fnUntraced(function* <Handlers>({
       failures.heal(key, "alarm")
       done(next ?? Infinity)
     }
-    const withdraw = send({ name, shard, key, from: "", question, waitMillis: patientMillis }, onReply)
+    const withdraw = send({ name, shard, key, from: "", question, waitMillis: longWaitMillis }, onReply)
     const limit = makeAlarm(clock, () => {
       withdraw()
       fail("it has not ended within 1 min", true)

@@ -1,4 +1,4 @@
-/** Warnings that name an entity. When a database is down, a million entities may have the same trouble. */
+/** Warnings that name an entity. When a database is down, a million entities may have the same problem. */
 import { logSeldom } from "@coterie/membership/internal/logSeldom"
 import { Cause, Effect } from "effect"
 

@@ -157,7 +157,7 @@ const inspect = `
 /** It is one transaction, so no role that gets new tables by default, such as Supabase's `anon`, ever sees them. */
 const prepare = ({ atomically, statement }: Session, tables: Tables): Dialect["prepare"] => {
   const { entities, fences, kinds } = tables
-  const look = statement([inspect, kinds, fences, entities])
+  const inspectTables = statement([inspect, kinds, fences, entities])
   const create = Effect.gen(function* () {
     for (const text of createTables(tables, "pg")) yield* statement([text])
   }).pipe(
@@ -169,13 +169,13 @@ const prepare = ({ atomically, statement }: Session, tables: Tables): Dialect["p
         )
     )
   )
-  const isMissing = Effect.map(look, (rows) => rows.some(({ found }) => found !== true))
+  const isMissing = Effect.map(inspectTables, (rows) => rows.some(({ found }) => found !== true))
   return atomically(
     Effect.gen(function* () {
       // Two processes that create or revoke at the same time would fail, even with IF NOT EXISTS.
       yield* statement(["SELECT 1 FROM pg_advisory_xact_lock(hashtextextended(?1, 0))", kinds])
       if (yield* isMissing) yield* create
-      for (const { name, outsiders, owned, role, usable } of yield* look) {
+      for (const { name, outsiders, owned, role, usable } of yield* inspectTables) {
         if (usable !== true)
           return yield* refused(
             `this role may not use ${String(name)}; run GRANT ${privileges.join(", ")} ON ${kinds}, ${fences}, ${entities} TO "${String(role)}"`

@@ -3,7 +3,7 @@ import { assert, describe, it } from "vitest"
 import { planShards } from "../../../../src/planner/core/planShards.ts"
 import { makeSteadyPlanner } from "../../../../src/planner/core/steadyPlanner.ts"
 import { mayResign, stepCoordinator } from "../../../../src/shards/coordinator/core/coordinator.ts"
-import { describeSpace, listShards } from "../../../../src/shards/coordinator/core/describeSpace.ts"
+import { describeKind, listShards } from "../../../../src/shards/coordinator/core/describeKind.ts"
 import { explainShard } from "../../../../src/shards/coordinator/core/explainShard.ts"
 import { ownerOf } from "../../../../src/shards/core/ownerTable.ts"
 import { stepHost } from "../../../../src/shards/host/core/host.ts"
@@ -348,7 +348,7 @@ describe("the coordinator", () => {
   it("says that it is still collecting reports, and claims nothing about the time before it", () => {
     const cluster = clusterOf(["a", "b"])
     const [shard = 0] = cluster.hosts.get("b")?.shards.keys() ?? []
-    const collectingMs = () => describeSpace(cluster.coordinator, "rooms", cluster.nowMillis)?.collectingMs
+    const collectingMs = () => describeKind(cluster.coordinator, "rooms", cluster.nowMillis)?.collectingMs
     const explain = () => explainShard(cluster.coordinator, { space: "rooms", shard }, cluster.nowMillis)?.sentences[0]
     cluster.replaceCoordinator(2)
     cluster.pass(500)
@@ -378,12 +378,12 @@ describe("the coordinator", () => {
     assert.strictEqual(explain(), `a owns shard ${shard}: b died`)
   })
 
-  it("lists the figures of a space", () => {
+  it("lists the figures of a kind", () => {
     const cluster = clusterOf(["a", "b"])
     cluster.held.add("a")
     cluster.decide({ drained: ["a"] })
     cluster.pass(300)
-    const figures = describeSpace(cluster.coordinator, "rooms", cluster.nowMillis)
+    const figures = describeKind(cluster.coordinator, "rooms", cluster.nowMillis)
     assert.deepInclude(figures, { shards: 12, unowned: 0, moving: 1, isSettled: false })
     assert.deepStrictEqual(
       figures?.hosts.map(({ condition, loads, node, shards }) => [node, condition, shards, loads]),

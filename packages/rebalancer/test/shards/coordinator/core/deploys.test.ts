@@ -40,7 +40,7 @@ const oldCluster = (shards: number, fails: Fails = () => false) => {
   const isReady = (node: string) => cluster.hosts.get(node)?.isReady
   const shownAsFailing = () => {
     const answer = Result.getOrThrow(describeShards(cluster.coordinator, { _tag: "Spaces" }, 0))
-    const processes = answer._tag === "Spaces" ? answer.spaces.flatMap((space) => space.processes) : []
+    const processes = answer._tag === "Spaces" ? answer.spaces.flatMap((kind) => kind.processes) : []
     return processes.filter(({ isFailing }) => isFailing === true).map(({ node }) => node)
   }
   return { cluster, pass, join, stop, starts, isReady, shownAsFailing }

@@ -1,8 +1,8 @@
 import { assert, it } from "vitest"
 
 import { planShards } from "../../../../src/planner/core/planShards.ts"
+import { removeOwner, setTarget } from "../../../../src/shards/coordinator/core/kindState.ts"
 import { giveShards } from "../../../../src/shards/coordinator/core/moveShards.ts"
-import { removeOwner, setTarget } from "../../../../src/shards/coordinator/core/space.ts"
 import { makeCluster } from "../../../support/shardCluster.ts"
 
 it("a shard whose finalizers still run at its target goes elsewhere, and gets its standbys anew", () => {
@@ -10,16 +10,16 @@ it("a shard whose finalizers still run at its target goes elsewhere, and gets it
   for (const node of ["a", "b"]) cluster.join(node)
   cluster.pass(3000)
   const { coordinator: state, nowMillis } = cluster
-  const space = state.spaces.get("rooms")
-  const [target, other] = space.hosts.values()
-  removeOwner(space, 0, { cause: "orphaned", nowMillis })
-  setTarget(space, 0, target, "orphaned")
+  const kind = state.kinds.get("rooms")
+  const [target, other] = kind.hosts.values()
+  removeOwner(kind, 0, { cause: "orphaned", nowMillis })
+  setTarget(kind, 0, target, "orphaned")
   target.ending = new Set([0])
-  space.copies = { isPlacementDue: false }
+  kind.copies = { isPlacementDue: false }
 
-  giveShards({ state, nowMillis, effects: [] }, space, target)
+  giveShards({ state, nowMillis, effects: [] }, kind, target)
   assert.isTrue(other.incoming.has(0))
-  assert.isTrue(space.copies.isPlacementDue)
+  assert.isTrue(kind.copies.isPlacementDue)
 })
 
 it("a host whose finalizer never ends gets another shard instead of that one", () => {

@@ -3,27 +3,27 @@
 import { copyRole, copyState } from "../../../core/copyMessages.ts"
 import type { CoordinatorState } from "../coordinatorState.ts"
 import { conditionOf } from "../hostCondition.ts"
-import type { SpaceHost } from "../space.ts"
-import { copySettings, isLoadedAt, isOwnerLoaded, isWarmAt, stateAt, type StatefulShardSet } from "./shardSetCopies.ts"
+import type { KindHost } from "../kindState.ts"
+import { copySettings, isLoadedAt, isOwnerLoaded, isWarmAt, stateAt, type StatefulKind } from "./kindCopies.ts"
 
 /** The role of any host for any shard, as of one moment. */
 export const rolesAt = (
   state: CoordinatorState,
-  space: StatefulShardSet,
+  kind: StatefulKind,
   nowMillis: number
-): ((host: SpaceHost, shard: number) => keyof typeof copyRole) => {
-  const { copies, formers, owners, stopping, targets } = space
-  const wanted = copySettings(space).standbys
-  const isDecided = copies.isInformed && !copies.isPlacementDue && !space.isPlanDue && !space.isPlanning
+): ((host: KindHost, shard: number) => keyof typeof copyRole) => {
+  const { copies, formers, owners, stopping, targets } = kind
+  const wanted = copySettings(kind).standbys
+  const isDecided = copies.isInformed && !copies.isPlacementDue && !kind.isPlanDue && !kind.isPlanning
 
-  const isSurplus = (host: SpaceHost, shard: number): boolean => {
+  const isSurplus = (host: KindHost, shard: number): boolean => {
     if (!isDecided || owners[shard] === -1 || stopping[shard] === 1) return false
     // While a move looks for a learner, a copy that fails shows where not to try again.
     if (!isLoadedAt(host, shard)) return !copies.learners.has(shard) || stateAt(host, shard) !== copyState.failing
     const warm = copies.standbys[shard]!.filter(
       (standby) => isWarmAt(standby, shard) && conditionOf(state, standby, nowMillis) === "active"
     )
-    return !copies.learners.has(shard) && isOwnerLoaded(space, shard) && warm.length >= wanted
+    return !copies.learners.has(shard) && isOwnerLoaded(kind, shard) && warm.length >= wanted
   }
 
   return (host, shard) => {
@@ -39,12 +39,7 @@ export const rolesAt = (
 }
 
 /** One letter of `copyRole` per shard. */
-export const writeRoles = (
-  state: CoordinatorState,
-  space: StatefulShardSet,
-  host: SpaceHost,
-  nowMillis: number
-): string => {
-  const roleOf = rolesAt(state, space, nowMillis)
-  return Array.from({ length: space.settings.shards }, (_, shard) => copyRole[roleOf(host, shard)]).join("")
+export const writeRoles = (state: CoordinatorState, kind: StatefulKind, host: KindHost, nowMillis: number): string => {
+  const roleOf = rolesAt(state, kind, nowMillis)
+  return Array.from({ length: kind.settings.shards }, (_, shard) => copyRole[roleOf(host, shard)]).join("")
 }

@@ -6,10 +6,10 @@
  */
 
 import { copyState } from "../../../core/copyMessages.ts"
-import type { CoordinatorTurn } from "../coordinatorState.ts"
+import type { CoordinatorStep } from "../coordinatorState.ts"
 import { conditionOf, mayTake } from "../hostCondition.ts"
-import { ownerOfShard, type SpaceHost } from "../space.ts"
-import { copySettings, movesTo, stateAt, type StatefulShardSet } from "./shardSetCopies.ts"
+import { ownerOfShard, type KindHost } from "../kindState.ts"
+import { copySettings, movesTo, stateAt, type StatefulKind } from "./kindCopies.ts"
 
 /** A copy moves for balance only if that gains more than this many copies, and more than this part of its host's copies. */
 const gainMin = { copies: 1.5, part: 0.1 }
@@ -21,10 +21,10 @@ const tieCopies = 0.25
 const sameZoneCost = 1e12
 
 interface Placement {
-  readonly space: StatefulShardSet
+  readonly kind: StatefulKind
   readonly wanted: number
   /** The hosts that may be given a standby. */
-  readonly takers: ReadonlyArray<SpaceHost>
+  readonly takers: ReadonlyArray<KindHost>
   /** By slot: how many copies each host is to have, its own shards included. */
   readonly counts: Int32Array
   /** By the slots of an owner and of another host: how many of the owner's shards that host stands by for. */
@@ -32,20 +32,20 @@ interface Placement {
 }
 
 /** Brings `standbys` up to date. It changes nothing when called again. */
-export const placeStandbys = ({ nowMillis, state }: CoordinatorTurn, space: StatefulShardSet): void => {
-  const { standbys } = space.copies
-  const hosts = [...space.hosts.values()].filter(({ copies }) => copies !== undefined)
+export const placeStandbys = ({ nowMillis, state }: CoordinatorStep, kind: StatefulKind): void => {
+  const { standbys } = kind.copies
+  const hosts = [...kind.hosts.values()].filter(({ copies }) => copies !== undefined)
   const placement: Placement = {
-    space,
-    wanted: copySettings(space).standbys,
+    kind,
+    wanted: copySettings(kind).standbys,
     takers: hosts.filter((host) => mayTake(state, host, nowMillis)),
-    counts: new Int32Array(space.slots.length),
-    pairs: new Int32Array(space.slots.length ** 2)
+    counts: new Int32Array(kind.slots.length),
+    pairs: new Int32Array(kind.slots.length ** 2)
   }
   // A suspect host may come back, so it keeps its standbys until it is forgotten.
   const keepers = new Set(hosts.filter((host) => !host.draining && conditionOf(state, host, nowMillis) !== "draining"))
   const owned = standbys.flatMap((_, shard) => {
-    const owner = space.slots[space.targets[shard]!] ?? movesTo(space, shard) ?? ownerOfShard(space, shard)
+    const owner = kind.slots[kind.targets[shard]!] ?? movesTo(kind, shard) ?? ownerOfShard(kind, shard)
     return owner === undefined ? [] : [{ shard, owner }]
   })
   for (const { owner, shard } of owned) {
@@ -59,7 +59,7 @@ export const placeStandbys = ({ nowMillis, state }: CoordinatorTurn, space: Stat
   for (const { owner, shard } of owned) choose(placement, owner, shard, false)
 }
 
-const count = ({ counts, pairs }: Placement, owner: SpaceHost, host: SpaceHost, change: number): void => {
+const count = ({ counts, pairs }: Placement, owner: KindHost, host: KindHost, change: number): void => {
   counts[host.slot]! += change
   pairs[owner.slot * counts.length + host.slot]! += change
 }
@@ -68,12 +68,12 @@ const count = ({ counts, pairs }: Placement, owner: SpaceHost, host: SpaceHost, 
  * Chooses the standbys of one shard. New ones of one owner are spread, so that its crash does not put all its shards on
  * one host.
  */
-const choose = (placement: Placement, owner: SpaceHost, shard: number, isFilling: boolean): void => {
-  const { counts, pairs, space, takers, wanted } = placement
-  const before = space.copies.standbys[shard]!
+const choose = (placement: Placement, owner: KindHost, shard: number, isFilling: boolean): void => {
+  const { counts, pairs, kind, takers, wanted } = placement
+  const before = kind.copies.standbys[shard]!
   for (const host of before) count(placement, owner, host, -1)
   const chosen = [owner]
-  const costOf = (host: SpaceHost): number => {
+  const costOf = (host: KindHost): number => {
     const copies = counts[host.slot]!
     const state = stateAt(host, shard)
     const hasCopy = state !== copyState.none && state !== copyState.failing
@@ -84,7 +84,7 @@ const choose = (placement: Placement, owner: SpaceHost, shard: number, isFilling
     return neighbours * sameZoneCost + (copies + 1 + crowding - bonus) / host.capacity
   }
   while (chosen.length <= wanted) {
-    let best: { readonly host: SpaceHost; readonly cost: number } | undefined
+    let best: { readonly host: KindHost; readonly cost: number } | undefined
     for (const host of [...before, ...takers]) {
       // Two runs of one node would fail together.
       const cost = chosen.some(({ node }) => node === host.node) ? Infinity : costOf(host)
@@ -94,5 +94,5 @@ const choose = (placement: Placement, owner: SpaceHost, shard: number, isFilling
     chosen.push(best.host)
     count(placement, owner, best.host, 1)
   }
-  space.copies.standbys[shard] = chosen.slice(1)
+  kind.copies.standbys[shard] = chosen.slice(1)
 }

@@ -23,52 +23,52 @@
  */
 import { want } from "../askToRenew.ts"
 import { logChange } from "../changeLog.ts"
-import type { CoordinatorTurn } from "../coordinatorState.ts"
+import type { CoordinatorStep } from "../coordinatorState.ts"
 import { hasHeardAll } from "../hasHeardAll.ts"
 import { conditionOf } from "../hostCondition.ts"
 import { unreportedAreFreeAt } from "../hostRecord.ts"
-import type { Space, SpaceHost } from "../space.ts"
+import type { KindState, KindHost } from "../kindState.ts"
 import { chooseSuccessors } from "./chooseSuccessors.ts"
+import { copySettings, isLoadedAt, isOwnerLoaded, isWarmAt, type StatefulKind } from "./kindCopies.ts"
 import { placeStandbys } from "./placeStandbys.ts"
-import { copySettings, isLoadedAt, isOwnerLoaded, isWarmAt, type StatefulShardSet } from "./shardSetCopies.ts"
 import { cutOver, enlistLearners, mayBalance } from "./warmMoves.ts"
 
-/** Runs after each event in a space whose shards have state, in place of `beginMoves`. */
-export const reconcileCopies = (turn: CoordinatorTurn, space: StatefulShardSet): void => {
-  const { copies } = space
-  const oldLeasesHaveExpired = turn.nowMillis >= unreportedAreFreeAt(turn.state)
-  if (!copies.isInformed && (oldLeasesHaveExpired || hasHeardAll(turn.state, space))) {
+/** Runs after each event in a kind whose shards have state, in place of `beginMoves`. */
+export const reconcileCopies = (step: CoordinatorStep, kind: StatefulKind): void => {
+  const { copies } = kind
+  const oldLeasesHaveExpired = step.nowMillis >= unreportedAreFreeAt(step.state)
+  if (!copies.isInformed && (oldLeasesHaveExpired || hasHeardAll(step.state, kind))) {
     copies.isInformed = true
-    for (let shard = 0; shard < space.settings.shards; shard++) logChange(space.log, shard)
+    for (let shard = 0; shard < kind.settings.shards; shard++) logChange(kind.log, shard)
   }
-  if (turn.nowMillis >= copies.planAtMillis && mayBalance(space)) {
+  if (step.nowMillis >= copies.planAtMillis && mayBalance(kind)) {
     copies.planAtMillis = Number.POSITIVE_INFINITY
-    space.isPlanDue = true
+    kind.isPlanDue = true
   }
-  const hasPlan = () => !space.isPlanDue && !space.isPlanning
-  if (hasPlan()) enlistLearners(turn, space)
-  chooseSuccessors(turn, space)
-  if (hasPlan()) cutOver(turn, space)
+  const hasPlan = () => !kind.isPlanDue && !kind.isPlanning
+  if (hasPlan()) enlistLearners(step, kind)
+  chooseSuccessors(step, kind)
+  if (hasPlan()) cutOver(step, kind)
   if (!hasPlan()) copies.isPlacementDue = true
   else if (copies.isPlacementDue && copies.isInformed) {
     copies.isPlacementDue = false
-    placeStandbys(turn, space)
-    countMissing(turn, space)
-    for (const host of space.hosts.values()) if (host.copies !== undefined) want(turn, host.node)
+    placeStandbys(step, kind)
+    countMissing(step, kind)
+    for (const host of kind.hosts.values()) if (host.copies !== undefined) want(step, host.node)
   }
-  for (const host of space.hosts.values()) listReadable(turn, space, host)
+  for (const host of kind.hosts.values()) listReadable(step, kind, host)
 }
 
 /** Notes in the table of owners where the copies that answer reads have changed. A suspect host is left out. */
-const listReadable = ({ nowMillis, state }: CoordinatorTurn, space: StatefulShardSet, host: SpaceHost): void => {
+const listReadable = ({ nowMillis, state }: CoordinatorStep, kind: StatefulKind, host: KindHost): void => {
   const states = conditionOf(state, host, nowMillis) === "suspect" ? undefined : host.copies?.states
   const before = host.listedStates
   if (states === before) return
   host.listedStates = states
-  for (let shard = 0; shard < space.settings.shards; shard++) {
+  for (let shard = 0; shard < kind.settings.shards; shard++) {
     // If the owner has not reported yet, the entry would name no owner, and callers would forget the one that they know.
-    const isKnown = space.copies.isInformed || space.tokens[shard] !== 0
-    if (isKnown && states?.[shard] !== before?.[shard]) logChange(space.log, shard)
+    const isKnown = kind.copies.isInformed || kind.tokens[shard] !== 0
+    if (isKnown && states?.[shard] !== before?.[shard]) logChange(kind.log, shard)
   }
 }
 
@@ -76,10 +76,10 @@ const listReadable = ({ nowMillis, state }: CoordinatorTurn, space: StatefulShar
  * The nodes whose copies answer reads, in the order in which a process in this zone should ask: its own zone first, and
  * the owner first among equals.
  */
-export const readersOf = (space: Space, shard: number, zone: string | undefined): ReadonlyArray<string> => {
-  const distance = (host: SpaceHost) =>
-    (zone !== undefined && host.zone === zone ? 0 : 2) + (host.slot === space.owners[shard] ? 0 : 1)
-  return [...space.hosts.values()]
+export const readersOf = (kind: KindState, shard: number, zone: string | undefined): ReadonlyArray<string> => {
+  const distance = (host: KindHost) =>
+    (zone !== undefined && host.zone === zone ? 0 : 2) + (host.slot === kind.owners[shard] ? 0 : 1)
+  return [...kind.hosts.values()]
     .filter((host) => host.listedStates !== undefined && isLoadedAt(host, shard))
     .toSorted((one, other) => distance(one) - distance(other))
     .map(({ node }) => node)
@@ -89,20 +89,20 @@ export const readersOf = (space: Space, shard: number, zone: string | undefined)
  * Counts the owners that have not loaded their shards, the standbys that are not warm, and the shards that a crash
  * would leave cold.
  */
-export const countMissing = ({ nowMillis, state }: CoordinatorTurn, space: StatefulShardSet): void => {
-  const { copies, hostsSeen } = space
-  const active = new Set([...space.hosts.values()].filter((host) => conditionOf(state, host, nowMillis) === "active"))
+export const countMissing = ({ nowMillis, state }: CoordinatorStep, kind: StatefulKind): void => {
+  const { copies, hostsSeen } = kind
+  const active = new Set([...kind.hosts.values()].filter((host) => conditionOf(state, host, nowMillis) === "active"))
   let missing = 0
   for (const [shard, standbys] of copies.standbys.entries()) {
-    if (!isOwnerLoaded(space, shard)) missing++
+    if (!isOwnerLoaded(kind, shard)) missing++
     for (const host of standbys) if (!active.has(host) || !isWarmAt(host, shard)) missing++
   }
-  const living = [...space.hosts.values()].filter((host) => conditionOf(state, host, nowMillis) !== "suspect")
-  const isExposed = (standbys: ReadonlyArray<SpaceHost>, shard: number): boolean => {
-    const standsBy = (host: SpaceHost) => host.slot !== space.owners[shard] && isWarmAt(host, shard)
+  const living = [...kind.hosts.values()].filter((host) => conditionOf(state, host, nowMillis) !== "suspect")
+  const isExposed = (standbys: ReadonlyArray<KindHost>, shard: number): boolean => {
+    const standsBy = (host: KindHost) => host.slot !== kind.owners[shard] && isWarmAt(host, shard)
     return !standbys.some((host) => active.has(host) && standsBy(host)) && !living.some(standsBy)
   }
-  copies.withoutWarmStandby = copySettings(space).standbys === 0 ? 0 : copies.standbys.filter(isExposed).length
+  copies.withoutWarmStandby = copySettings(kind).standbys === 0 ? 0 : copies.standbys.filter(isExposed).length
   const { progress } = copies
   if (copies.missing === 0 || missing < progress.missing || hostsSeen !== progress.hostsSeen)
     copies.progress = { hostsSeen, missing, atMillis: nowMillis }
@@ -110,7 +110,7 @@ export const countMissing = ({ nowMillis, state }: CoordinatorTurn, space: State
 }
 
 /** Whether a rolling restart must wait: copies are missing, and one got ready within `warmUp`. */
-export const awaitsCopies = (space: Space, nowMillis: number): boolean =>
-  space.copies !== undefined &&
-  space.copies.missing > 0 &&
-  nowMillis - space.copies.progress.atMillis < copySettings(space).warmUpMillis
+export const awaitsCopies = (kind: KindState, nowMillis: number): boolean =>
+  kind.copies !== undefined &&
+  kind.copies.missing > 0 &&
+  nowMillis - kind.copies.progress.atMillis < copySettings(kind).warmUpMillis

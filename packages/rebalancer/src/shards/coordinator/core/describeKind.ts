@@ -1,21 +1,21 @@
 /**
- * Describes a space as the coordinator knows it: its hosts, the owner of each shard, since when and why, and the
- * pending moves.
+ * Describes a kind as the coordinator knows it: its hosts, the owner of each shard, since when and why, and the pending
+ * moves.
  */
 import type { FailingShard } from "../../core/messages.ts"
 import type { CoordinatorState } from "./coordinatorState.ts"
 import { whyHeldBack } from "./holdBack.ts"
 import { conditionOf, type HostCondition } from "./hostCondition.ts"
 import { unreportedAreFreeAt } from "./hostRecord.ts"
-import { usageOf } from "./shardSetUsage.ts"
-import { ownerOfShard, type PlacementCause, type Space, type SpaceHost } from "./space.ts"
-import { loadsForPlan } from "./spaceLoads.ts"
+import { loadsForPlan } from "./kindLoads.ts"
+import { ownerOfShard, type PlacementCause, type KindState, type KindHost } from "./kindState.ts"
+import { usageOf } from "./kindUsage.ts"
+import { movesTo } from "./standbys/kindCopies.ts"
 import { awaitsCopies } from "./standbys/reconcileCopies.ts"
-import { movesTo } from "./standbys/shardSetCopies.ts"
 import { isAtRest } from "./whenToPlan.ts"
 
-/** One space at this moment. */
-export interface SpaceStanding {
+/** One kind at this moment. */
+export interface KindStanding {
   readonly name: string
   /** How many shards it has, how many of them nobody owns, and how many are on the move. */
   readonly shards: number
@@ -33,7 +33,7 @@ export interface SpaceStanding {
   readonly failing: ReadonlyArray<FailingShard & { readonly owner: string }>
 }
 
-/** One process that takes part in a space. */
+/** One process that takes part in a kind. */
 export interface HostStanding {
   readonly node: string
   readonly run: string
@@ -62,26 +62,26 @@ export interface ShardStanding {
   readonly failing?: FailingShard | undefined
 }
 
-/** The figures of a space; undefined for one that the coordinator does not know. */
-export const describeSpace = (state: CoordinatorState, name: string, nowMillis: number): SpaceStanding | undefined => {
-  const space = state.spaces.get(name)
-  if (space === undefined) return undefined
-  const { dimensions, ofHost } = loadsOf(space)
-  const hosts = [...space.hosts.values()]
+/** The figures of a kind; undefined for one that the coordinator does not know. */
+export const describeKind = (state: CoordinatorState, name: string, nowMillis: number): KindStanding | undefined => {
+  const kind = state.kinds.get(name)
+  if (kind === undefined) return undefined
+  const { dimensions, ofHost } = loadsOf(kind)
+  const hosts = [...kind.hosts.values()]
   const collectingMs = Math.ceil(unreportedAreFreeAt(state) - nowMillis)
-  const isCollecting = collectingMs > 0 && (space.tokens.includes(0) || space.copies?.isInformed === false)
-  const heldBack = [...space.heldBack.keys()].map((shard) => ({
+  const isCollecting = collectingMs > 0 && (kind.tokens.includes(0) || kind.copies?.isInformed === false)
+  const heldBack = [...kind.heldBack.keys()].map((shard) => ({
     shard,
-    owner: space.formers[shard] ?? "",
-    failures: space.suspects.get(shard)?.count ?? 1,
-    lastError: whyHeldBack(space, shard, nowMillis) ?? ""
+    owner: kind.formers[shard] ?? "",
+    failures: kind.suspects.get(shard)?.count ?? 1,
+    lastError: whyHeldBack(kind, shard, nowMillis) ?? ""
   }))
   return {
     name,
-    shards: space.settings.shards,
-    unowned: space.unowned,
-    moving: space.moving.size,
-    isSettled: space.unowned === 0 && isAtRest(space) && !awaitsCopies(space, nowMillis),
+    shards: kind.settings.shards,
+    unowned: kind.unowned,
+    moving: kind.moving.size,
+    isSettled: kind.unowned === 0 && isAtRest(kind) && !awaitsCopies(kind, nowMillis),
     ...(isCollecting ? { collectingMs } : {}),
     dimensions,
     hosts: hosts.map((host) => ({
@@ -99,7 +99,7 @@ export const describeSpace = (state: CoordinatorState, name: string, nowMillis: 
     failing: hosts
       .flatMap(({ node, report, slot }) =>
         (report?.failing ?? [])
-          .filter(({ shard }) => space.owners[shard] === slot)
+          .filter(({ shard }) => kind.owners[shard] === slot)
           .map(({ failures, lastError, shard }) => ({ shard, owner: node, failures, lastError }))
       )
       .concat(heldBack)
@@ -107,39 +107,39 @@ export const describeSpace = (state: CoordinatorState, name: string, nowMillis: 
   }
 }
 
-/** Every shard of a space, in order; none for a space that the coordinator does not know. */
+/** Every shard of a kind, in order; none for a kind that the coordinator does not know. */
 export const listShards = (
-  { spaces }: CoordinatorState,
+  { kinds }: CoordinatorState,
   name: string,
   nowMillis: number
 ): ReadonlyArray<ShardStanding> => {
-  const space = spaces.get(name)
-  if (space === undefined) return []
-  const describe = shardsAt(space, nowMillis)
-  return Array.from({ length: space.settings.shards }, (_, shard) => describe(shard))
+  const kind = kinds.get(name)
+  if (kind === undefined) return []
+  const describe = shardsAt(kind, nowMillis)
+  return Array.from({ length: kind.settings.shards }, (_, shard) => describe(shard))
 }
 
-/** Describes shards of a space as of one moment. */
-export const shardsAt = (space: Space, nowMillis: number): ((shard: number) => ShardStanding) => {
-  const queued = new Map(space.queue.map((move) => [move.shard, move]))
-  const { ofShard } = loadsOf(space)
+/** Describes shards of a kind as of one moment. */
+export const shardsAt = (kind: KindState, nowMillis: number): ((shard: number) => ShardStanding) => {
+  const queued = new Map(kind.queue.map((move) => [move.shard, move]))
+  const { ofShard } = loadsOf(kind)
   const nextOf = (shard: number): ShardStanding["next"] => {
-    const target = space.slots[space.targets[shard]!]
+    const target = kind.slots[kind.targets[shard]!]
     if (target !== undefined) return { node: target.node, cause: target.incoming.get(shard) ?? "orphaned" }
-    const learner = movesTo(space, shard)
-    if (learner !== undefined) return { node: learner.node, cause: space.copies!.learners.get(shard)!.cause }
+    const learner = movesTo(kind, shard)
+    if (learner !== undefined) return { node: learner.node, cause: kind.copies!.learners.get(shard)!.cause }
     const move = queued.get(shard)
-    const to = move && space.plannedHosts.get(move.to)
+    const to = move && kind.plannedHosts.get(move.to)
     return to && { node: to.node, cause: move.cause }
   }
   return (shard) => {
-    const owner = ownerOfShard(space, shard)
+    const owner = ownerOfShard(kind, shard)
     return {
       shard,
-      owner: owner && { node: owner.node, run: owner.run, token: space.tokens[shard]! },
-      cause: space.causes[shard]!,
-      ageMillis: nowMillis - space.sinceMillis[shard]!,
-      former: space.formers[shard],
+      owner: owner && { node: owner.node, run: owner.run, token: kind.tokens[shard]! },
+      cause: kind.causes[shard]!,
+      ageMillis: nowMillis - kind.sinceMillis[shard]!,
+      former: kind.formers[shard],
       next: nextOf(shard),
       loads: ofShard(shard),
       failing: owner?.report?.failing.find((one) => one.shard === shard)
@@ -150,27 +150,27 @@ export const shardsAt = (space: Space, nowMillis: number): ((shard: number) => S
 /** The loads to show, in the order of their dimensions. */
 interface ShownLoads {
   readonly dimensions: ReadonlyArray<string>
-  readonly ofHost: (host: SpaceHost) => ReadonlyArray<number>
+  readonly ofHost: (host: KindHost) => ReadonlyArray<number>
   readonly ofShard: (shard: number) => ReadonlyArray<number>
 }
 
 /** What the hosts report, where they do; a shard that is not among the busiest of its host shows none. */
-const loadsOf = (space: Space): ShownLoads => {
-  const { amountsOf, dimensions } = usageOf(space)
-  if (dimensions.length === 0) return plannedLoadsOf(space)
+const loadsOf = (kind: KindState): ShownLoads => {
+  const { amountsOf, dimensions } = usageOf(kind)
+  if (dimensions.length === 0) return plannedLoadsOf(kind)
   const none = dimensions.map(() => 0)
   return {
     dimensions,
     ofHost: ({ report }) => (report?.usage === undefined ? none : amountsOf(report.usage, report.usage.totals)),
     ofShard: (shard) => {
-      const usage = ownerOfShard(space, shard)?.report?.usage
+      const usage = ownerOfShard(kind, shard)?.report?.usage
       const found = usage?.shards.find((one) => one.shard === shard)
       return usage === undefined || found === undefined ? none : amountsOf(usage, found.amounts)
     }
   }
 }
 
-const plannedLoadsOf = ({ loads, owners, slots }: Space): ShownLoads => {
+const plannedLoadsOf = ({ loads, owners, slots }: KindState): ShownLoads => {
   const { dimensions } = loads
   const width = dimensions.length
   const amounts = loadsForPlan(loads)

@@ -1,13 +1,10 @@
-/**
- * What the coordinator knows about one space (the shards of one name): its hosts, and the current and next owner of
- * each shard.
- */
+/** What the coordinator knows about one kind of shards: its hosts, and the current and next owner of each shard. */
 import type { MoveCause, ShardMove } from "../../../planner/core/model/plan.ts"
 import type { HostCopies } from "../../core/copyMessages.ts"
-import type { HostReport, HostWork, Renewal, SpaceSettings } from "../../core/messages.ts"
+import type { HostReport, HostWork, Renewal, KindSettings } from "../../core/messages.ts"
 import { type ChangeLog, emptyLog, logChange } from "./changeLog.ts"
 import { emptyListing, type HostListing, noteListed } from "./hostListing.ts"
-import { emptyLoads, type SpaceLoads } from "./spaceLoads.ts"
+import { emptyLoads, type KindLoads } from "./kindLoads.ts"
 
 /**
  * Why a shard is where it is: found there by a new coordinator, given out for the first time, taken from a host where
@@ -15,8 +12,8 @@ import { emptyLoads, type SpaceLoads } from "./spaceLoads.ts"
  */
 export type PlacementCause = "found" | "first" | "failed" | MoveCause
 
-/** One run of a process that has the space. Changed in place. */
-export interface SpaceHost {
+/** One run of a process that has the kind. Changed in place. */
+export interface KindHost {
   /** Its number in `holders` and `targets`. */
   readonly slot: number
   readonly node: string
@@ -83,22 +80,22 @@ export interface Suspicion {
 
 /** A host that loads a shard while its owner works on, in order to take it over. */
 export interface Learner {
-  readonly host: SpaceHost
+  readonly host: KindHost
   /** With `dead`, the owner is only suspect, and keeps the shard if it comes back. */
   readonly cause: MoveCause
   /** `warmUp` counts from here. */
   sinceMillis: number
 }
 
-/** The copies of one space. Changed in place. */
-export interface SpaceCopies {
+/** The copies of one kind. Changed in place. */
+export interface KindCopies {
   /**
    * Whether every living member has reported to this coordinator, or has had a lease's time to. Until then no copy is
    * placed or dropped.
    */
   isInformed: boolean
   /** By shard: the hosts that are to keep a standby. */
-  readonly standbys: Array<ReadonlyArray<SpaceHost>>
+  readonly standbys: Array<ReadonlyArray<KindHost>>
   isPlacementDue: boolean
   /** By shard. */
   readonly learners: Map<number, Learner>
@@ -106,7 +103,7 @@ export interface SpaceCopies {
   readonly givenUp: Map<
     number,
     {
-      readonly host: SpaceHost
+      readonly host: KindHost
       readonly atMillis: number
       readonly isDrain: boolean
       readonly wasLoaded?: boolean
@@ -125,17 +122,17 @@ export interface SpaceCopies {
   progress: { readonly hostsSeen: string; readonly missing: number; readonly atMillis: number }
 }
 
-/** One space. Changed in place; by shard there are arrays, as a space may have a hundred thousand. */
-export interface Space {
-  settings: SpaceSettings
+/** One kind of shards. Changed in place. Data about shards is kept in arrays, because there may be 100,000 shards. */
+export interface KindState {
+  settings: KindSettings
   readonly beganAtMillis: number
   /** Whether the number of shards is known from a host that had shards before, or from having given some out. */
   isEstablished: boolean
   /** After an outage: whether every living member has reported, so that the first to come back does not get all shards. */
   hasResumed?: boolean
   /** By run. */
-  readonly hosts: Map<string, SpaceHost>
-  readonly slots: Array<SpaceHost | undefined>
+  readonly hosts: Map<string, KindHost>
+  readonly slots: Array<KindHost | undefined>
   /** Slot of the owner; -1 while nobody owns the shard. */
   readonly owners: Int32Array
   /** The highest token known; 0 for a shard that nobody has reported and that was not given out. */
@@ -173,7 +170,7 @@ export interface Space {
   readonly log: ChangeLog
   /** How many shards nobody owns. */
   unowned: number
-  readonly loads: SpaceLoads
+  readonly loads: KindLoads
   /** Shards on the move: from the order to stop until the next owner has them. */
   readonly moving: Set<number>
   /** Moves of the last plan that have not begun, the first one last. */
@@ -190,10 +187,10 @@ export interface Space {
   heldUpUntilMillis?: number | undefined
   roundsLeft: number
   /** The hosts that the last plan names, by the name that it gives them. */
-  plannedHosts: ReadonlyMap<string, SpaceHost>
-  /** Which hosts there were and in what condition when somebody last looked: a change calls for a plan. */
+  plannedHosts: ReadonlyMap<string, KindHost>
+  /** The hosts and their conditions at the last check. A change calls for a plan. */
   hostsSeen: string
-  /** Whether a host could be given shards when somebody last looked. */
+  /** Whether a host could be given shards at the last check. */
   hasTakers: boolean
   /**
    * The highest version in the listing of any host that was forgotten. Such a host may come back, and its first renewal
@@ -201,15 +198,15 @@ export interface Space {
    */
   forgottenVersion?: number
   /** The host that was forgotten last, until any process renews. */
-  lastHost?: SpaceHost | undefined
-  /** Whether no process has the space any more, as far as anybody can tell. It is kept only for its tokens. */
+  lastHost?: KindHost | undefined
+  /** Whether no process has the kind any more, as far as anybody can tell. It is kept only for its tokens. */
   isRemoved: boolean
   /** Undefined until a host reports that the shards have state. */
-  copies?: SpaceCopies
+  copies?: KindCopies
 }
 
-/** A space that a host has just told of. */
-export const openSpace = (settings: SpaceSettings, nowMillis: number): Space => ({
+/** The state of a kind that a host has just reported for the first time. */
+export const openKind = (settings: KindSettings, nowMillis: number): KindState => ({
   settings,
   beganAtMillis: nowMillis,
   isEstablished: false,
@@ -248,12 +245,12 @@ export const openSpace = (settings: SpaceSettings, nowMillis: number): Space => 
 })
 
 /** The host behind a renewal; a run that is new gets a slot. */
-export const hostOf = (space: Space, node: string, renewal: Renewal, nowMillis: number): SpaceHost => {
-  const known = space.hosts.get(renewal.run)
+export const hostOf = (kind: KindState, node: string, renewal: Renewal, nowMillis: number): KindHost => {
+  const known = kind.hosts.get(renewal.run)
   if (known !== undefined) return known
-  const free = space.slots.indexOf(undefined)
-  const slot = free < 0 ? space.slots.length : free
-  const host: SpaceHost = {
+  const free = kind.slots.indexOf(undefined)
+  const slot = free < 0 ? kind.slots.length : free
+  const host: KindHost = {
     slot,
     node,
     run: renewal.run,
@@ -264,27 +261,27 @@ export const hostOf = (space: Space, node: string, renewal: Renewal, nowMillis: 
     heardMillis: Number.NEGATIVE_INFINITY,
     heardAtMillis: nowMillis,
     listedAtMillis: Number.NEGATIVE_INFINITY,
-    listing: emptyListing(Math.max(renewal.heard?.version ?? 0, space.forgottenVersion ?? 0)),
+    listing: emptyListing(Math.max(renewal.heard?.version ?? 0, kind.forgottenVersion ?? 0)),
     capacity: renewal.capacity,
     draining: renewal.draining,
     ending: new Set(renewal.ending),
     held: 0,
     incoming: new Map()
   }
-  space.slots[slot] = host
-  space.hosts.set(host.run, host)
-  space.isRemoved = false
+  kind.slots[slot] = host
+  kind.hosts.set(host.run, host)
+  kind.isRemoved = false
   return host
 }
 
 /** Who owns the shard. */
-export const ownerOfShard = (space: Space, shard: number): SpaceHost | undefined =>
-  space.slots[space.owners[shard] ?? -1]
+export const ownerOfShard = (kind: KindState, shard: number): KindHost | undefined =>
+  kind.slots[kind.owners[shard] ?? -1]
 
 /** Notes a new owner. */
 export const setOwner = (
-  space: Space,
-  host: SpaceHost,
+  kind: KindState,
+  host: KindHost,
   {
     cause,
     nowMillis,
@@ -297,21 +294,21 @@ export const setOwner = (
     readonly nowMillis: number
   }
 ): void => {
-  if (space.owners[shard] === -1) space.unowned--
-  space.owners[shard] = host.slot
-  space.tokens[shard] = token
-  space.causes[shard] = cause
-  space.sinceMillis[shard] = nowMillis
-  space.isEstablished = true
-  space.moving.delete(shard)
-  space.heldBack.delete(shard)
-  space.quarantined.delete(shard)
-  if (space.failing.delete(shard)) space.failedBefore.add(shard)
-  else space.failedBefore.delete(shard)
+  if (kind.owners[shard] === -1) kind.unowned--
+  kind.owners[shard] = host.slot
+  kind.tokens[shard] = token
+  kind.causes[shard] = cause
+  kind.sinceMillis[shard] = nowMillis
+  kind.isEstablished = true
+  kind.moving.delete(shard)
+  kind.heldBack.delete(shard)
+  kind.quarantined.delete(shard)
+  if (kind.failing.delete(shard)) kind.failedBefore.add(shard)
+  else kind.failedBefore.delete(shard)
   host.held++
   noteListed(host.listing, shard)
-  logChange(space.log, shard)
-  if (space.copies !== undefined) space.copies.ownersVersion = space.log.version
+  logChange(kind.log, shard)
+  if (kind.copies !== undefined) kind.copies.ownersVersion = kind.log.version
 }
 
 /**
@@ -319,44 +316,44 @@ export const setOwner = (
  * known.
  */
 export const removeOwner = (
-  space: Space,
+  kind: KindState,
   shard: number,
   { cause, nowMillis }: { readonly cause: "orphaned" | "dead"; readonly nowMillis: number }
 ): void => {
-  const owner = ownerOfShard(space, shard)
+  const owner = ownerOfShard(kind, shard)
   if (owner === undefined) return
   owner.held--
   owner.listing.news.delete(shard)
-  space.owners[shard] = -1
-  space.unowned++
-  space.stopping[shard] = 0
-  space.causes[shard] = cause === "orphaned" && owner.probation?.shards.has(shard) === true ? "failed" : cause
-  space.sinceMillis[shard] = nowMillis
-  space.formers[shard] = owner.node
-  logChange(space.log, shard)
-  if (space.targets[shard] === -1) space.isPlanDue = true
+  kind.owners[shard] = -1
+  kind.unowned++
+  kind.stopping[shard] = 0
+  kind.causes[shard] = cause === "orphaned" && owner.probation?.shards.has(shard) === true ? "failed" : cause
+  kind.sinceMillis[shard] = nowMillis
+  kind.formers[shard] = owner.node
+  logChange(kind.log, shard)
+  if (kind.targets[shard] === -1) kind.isPlanDue = true
 }
 
 /** The shards that a host owns. */
-export const shardsOf = ({ owners }: Space, { slot }: SpaceHost): ReadonlyArray<number> => {
+export const shardsOf = ({ owners }: KindState, { slot }: KindHost): ReadonlyArray<number> => {
   const shards: Array<number> = []
   for (let shard = 0; shard < owners.length; shard++) if (owners[shard] === slot) shards.push(shard)
   return shards
 }
 
 /** Notes who gets the shard next. */
-export const setTarget = (space: Space, shard: number, host: SpaceHost, cause: MoveCause): void => {
-  clearTarget(space, shard)
-  space.targets[shard] = host.slot
-  space.targeted++
+export const setTarget = (kind: KindState, shard: number, host: KindHost, cause: MoveCause): void => {
+  clearTarget(kind, shard)
+  kind.targets[shard] = host.slot
+  kind.targeted++
   host.incoming.set(shard, cause)
 }
 
 /** Forgets who was to get the shard next. */
-export const clearTarget = (space: Space, shard: number): void => {
-  const target = space.slots[space.targets[shard] ?? -1]
+export const clearTarget = (kind: KindState, shard: number): void => {
+  const target = kind.slots[kind.targets[shard] ?? -1]
   if (target === undefined) return
   target.incoming.delete(shard)
-  space.targets[shard] = -1
-  space.targeted--
+  kind.targets[shard] = -1
+  kind.targeted--
 }

@@ -1,9 +1,9 @@
-/** The load of a space, from the reports of its hosts. */
+/** The load of a kind, from the reports of its hosts. */
 import type { HostUsage, HotKey } from "../../core/messages.ts"
-import type { Space, SpaceHost } from "./space.ts"
+import type { KindState, KindHost } from "./kindState.ts"
 
 /** The load of all hosts that report one. */
-export interface ShardSetUsage {
+export interface KindUsage {
   /** The kinds of load; none while no host reports any. */
   readonly dimensions: ReadonlyArray<string>
   /** Amounts of a host or of one of its shards, in the order of these dimensions. */
@@ -15,7 +15,7 @@ export interface ShardSetUsage {
 /** Fewer streams or connections than this are no load. Else a single one would weigh as much as all calls. */
 const channelsMin = 100
 
-export const usageOf = ({ hosts }: Space): ShardSetUsage => {
+export const usageOf = ({ hosts }: KindState): KindUsage => {
   const totals = new Map<string, number>()
   for (const { report } of hosts.values())
     for (const [index, dimension] of report?.usage?.dimensions.entries() ?? [])
@@ -47,14 +47,14 @@ export interface HotShard {
 
 /** The hot shards that a host still owns, the hottest first. */
 export const hotShardsOf = (
-  space: Space,
-  { shareOf }: ShardSetUsage,
-  { report, slot }: SpaceHost
+  kind: KindState,
+  { shareOf }: KindUsage,
+  { report, slot }: KindHost
 ): ReadonlyArray<HotShard> => {
   const usage = report?.usage
   if (usage === undefined) return []
   return usage.shards
     .map(({ amounts, hotKey, shard }) => ({ shard, hotKey, share: shareOf(usage, amounts) }))
-    .filter(({ shard, share }) => space.owners[shard] === slot && share > hotAbove / space.settings.shards)
+    .filter(({ shard, share }) => kind.owners[shard] === slot && share > hotAbove / kind.settings.shards)
     .toSorted((one, other) => other.share - one.share)
 }

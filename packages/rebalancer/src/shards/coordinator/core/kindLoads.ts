@@ -1,8 +1,8 @@
-/** How busy the shards of a space are, as their hosts measured it. Until the first measurement every shard counts 1. */
+/** How busy the shards of a kind are, as their hosts measured it. Until the first measurement every shard counts 1. */
 import type { ShardLoads } from "../../core/messages.ts"
 
 /** The newest loads. Changed in place. */
-export interface SpaceLoads {
+export interface KindLoads {
   dimensions: ReadonlyArray<string>
   /** `amounts[shard * dimensions.length + d]`; not a number for a shard that nobody has measured. */
   amounts: Float64Array
@@ -11,14 +11,14 @@ export interface SpaceLoads {
 }
 
 /** Loads before any was measured. */
-export const emptyLoads = (shards: number): SpaceLoads => ({
+export const emptyLoads = (shards: number): KindLoads => ({
   dimensions: ["shards"],
   amounts: new Float64Array(shards).fill(1),
   isNew: false
 })
 
 /** Takes in what a host measured. Other kinds of load than before begin again. */
-export const takeLoads = (loads: SpaceLoads, shards: number, { amounts, dimensions }: ShardLoads): void => {
+export const takeLoads = (loads: KindLoads, shards: number, { amounts, dimensions }: ShardLoads): void => {
   const width = dimensions.length
   if (width === 0) return
   if (dimensions.join("\n") !== loads.dimensions.join("\n")) {
@@ -34,7 +34,7 @@ export const takeLoads = (loads: SpaceLoads, shards: number, { amounts, dimensio
 }
 
 /** The loads for a plan: a shard that nobody has measured counts as much as the others do on average. */
-export const loadsForPlan = ({ amounts, dimensions }: SpaceLoads): Float64Array => {
+export const loadsForPlan = ({ amounts, dimensions }: KindLoads): Float64Array => {
   const width = dimensions.length
   const means = dimensions.map((_, d) => {
     let sum = 0
