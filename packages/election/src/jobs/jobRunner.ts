@@ -1,3 +1,4 @@
+import { checkOptions } from "@coterie/membership/internal/options"
 /** The jobs of one process: gives each tick an election of its own, and ends them in order when the process stops. */
 import { Cause, Deferred, Duration, Effect, Exit, Fiber, Predicate } from "effect"
 
@@ -7,13 +8,14 @@ import type { Leading } from "../lead/promiseWork.ts"
 import { LeaderLease } from "../leadership/LeaderLease.ts"
 import { untilKnown } from "../leadership/untilKnown.ts"
 import { LeaseStore } from "../stores/LeaseStore.ts"
+import { contend } from "../strategies/lease/LeaseElection.ts"
+import { LeaseElectionOptions } from "../strategies/lease/LeaseElectionOptions.ts"
 import { type Ending, signed } from "./core/runs.ts"
 import type { Due, Tick } from "./core/ticks.ts"
 import { readTicks } from "./jobNotes.ts"
 import { findRecorded, type NotRun, recordOutcome } from "./recordTick.ts"
 import { makeTick, runTick } from "./runTick.ts"
 import { makeSharedPolls, type NextPoll, readingAt } from "./sharedPolls.ts"
-import { tickElection, type TickElectionOptions, tickElectionOptions } from "./tickElection.ts"
 import { fieldsOf } from "./tickFields.ts"
 import { makeTickLease, type TickLease } from "./tickLease.ts"
 
@@ -245,3 +247,19 @@ const failed = (thrown: unknown): Ending => {
   const message = Predicate.hasProperty(error, "message") ? error.message : error
   return { outcome: "failed", ...(typeof message === "string" && message !== "" && { error: message }) }
 }
+
+type TickElectionOptions = typeof LeaseElectionOptions.Type
+
+/** Checks the options once for all ticks. Each tick adds its `name`. */
+const tickElectionOptions = (self: string, ttl: Duration.Duration, poll: number) =>
+  checkOptions("LeaseElection", LeaseElectionOptions, { self, ttl, poll })
+
+/**
+ * The election of one tick: the contender of `LeaseElection`, without what only a lasting election needs. Contends
+ * until the scope closes. It releases nothing: `TickLease` does that.
+ */
+const tickElection = (options: TickElectionOptions, store: LeaseStore["Service"], witness: Witness) =>
+  contend(options, store).pipe(
+    Effect.provideService(DeathProofs, witness),
+    Effect.map(({ contending }) => contending)
+  )

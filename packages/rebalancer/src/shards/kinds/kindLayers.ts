@@ -8,11 +8,11 @@
  * stops.
  */
 import { OptionInvalid } from "@coterie/membership/internal/options"
-import { Context, Deferred, Effect, Layer, type Scope } from "effect"
+import { Context, Deferred, Effect, Layer, type Scope, Stream } from "effect"
 
 import type { HandlerTotal, StopGroup } from "../host/runningHandlers.ts"
+import type { ShardsOptions } from "../model/ShardsOptions.ts"
 import type { ShardsService } from "../model/ShardsService.ts"
-import { deferredShards } from "../node/deferredShards.ts"
 import { makeJointStop } from "../node/jointStop.ts"
 
 /** Shards that have been built. */
@@ -61,6 +61,28 @@ export const layerOfKinds = (kinds: ReadonlyArray<KindParts>): Layer.Layer<never
       return Context.mergeAll(...started.map(({ kind, shards }) => kind.contextOf(shards)))
     })
   )
+
+/** Stands in for shards that are being built, because work may call them earlier. Every operation first waits for them. */
+const deferredShards = (
+  { name, shards: count }: Pick<ShardsOptions, "name" | "shards">,
+  built: Deferred.Deferred<ShardsService>
+): ShardsService => {
+  const shards = Deferred.await(built)
+  const use = <A, E>(operation: (shards: ShardsService) => Effect.Effect<A, E>) => Effect.flatMap(shards, operation)
+  return {
+    name,
+    count,
+    ownerOf: (key) => use((own) => own.ownerOf(key)),
+    call: (key, question, options) => use((own) => own.call(key, question, options)),
+    subscribe: (key, question, options) =>
+      Stream.unwrap(Effect.map(shards, (own) => own.subscribe(key, question, options))),
+    read: (key, question, options) => use((own) => own.read(key, question, options)),
+    ready: use((own) => own.ready),
+    owned: Stream.unwrap(Effect.map(shards, (own) => own.owned)),
+    drain: use((own) => own.drain),
+    explain: (shard) => use((own) => own.explain(shard))
+  }
+}
 
 const leaveTogether = (kinds: ReadonlyArray<Started>): Effect.Effect<void> => {
   const beginHandover = makeJointStop()

@@ -10,12 +10,13 @@ import { Clock, Duration, Effect, Option, Random, Stream } from "effect"
 import { Planner } from "../../Planner.ts"
 import { makeOwnerLookup } from "../calls/ownerLookup.ts"
 import { clockDrift } from "../core/timing.ts"
-import { hostShards } from "../host/hostShards.ts"
+import { writeStates } from "../host/core/hostCopies.ts"
+import { hostShards, type ShardHost } from "../host/hostShards.ts"
 import { ownedCount } from "../host/leaveShards.ts"
 import { HostedEntities } from "../model/HostedEntities.ts"
 import type { ShardsOptions } from "../model/ShardsOptions.ts"
-import { announceCopies } from "../standbys/announceCopies.ts"
 import { hostWork, type ShardCode } from "../standbys/hostWork.ts"
+import type { Copies } from "../standbys/keepCopies.ts"
 import { guardCount } from "./guardCount.ts"
 import { nodeShards } from "./nodeShards.ts"
 import { reportShards } from "./reportShards.ts"
@@ -79,4 +80,23 @@ export const joinShards = Effect.fnUntraced(function* <State, R, R2>(
     Effect.forkScoped
   )
   return { host, node, timing, untilReady, ...hosted, ...(yield* makeOwnerLookup(host.state.owners)) }
+})
+
+/**
+ * Keeps the coordinator informed of this process's copies: hands their states to the host now, and after each change
+ * until the scope closes.
+ */
+const announceCopies = Effect.fnUntraced(function* (
+  { hasChanged, state }: Pick<Copies, "hasChanged" | "state">,
+  host: ShardHost,
+  standbys: number
+) {
+  const { warmUpMillis } = state.options
+  const announce = Effect.suspend(() => {
+    hasChanged.closeUnsafe()
+    const copies = { standbys, warmUpMillis, states: writeStates(state), roles: state.roles }
+    return host.apply({ _tag: "CopiesChanged", copies })
+  })
+  yield* announce
+  yield* hasChanged.await.pipe(Effect.andThen(announce), Effect.forever, keepRunning("shards"), Effect.forkScoped)
 })

@@ -6,18 +6,25 @@ import { performance } from "node:perf_hooks"
 
 import { monotonicMillis } from "@coterie/membership"
 import { keepRunning } from "@coterie/membership/internal/keepRunning"
-import { Effect, Metric, Option } from "effect"
+import { Effect, Metric, Option, Result, Schema } from "effect"
 
 import { Planner } from "../../Planner.ts"
 import type { HostUsage } from "../core/messages.ts"
 import { type CallSample, recentCalls } from "../host/core/recentCalls.ts"
-import { countCall, emptyMeter, levelAt, readMeter, summarize, withChannels } from "../host/core/usageMeter.ts"
+import {
+  countCall,
+  emptyMeter,
+  levelAt,
+  type Measured,
+  readMeter,
+  summarize,
+  withChannels
+} from "../host/core/usageMeter.ts"
 import type { ShardHost } from "../host/hostShards.ts"
 import type { ShardWork } from "../host/shardWork.ts"
-import type { ShardsOptions } from "../model/ShardsOptions.ts"
+import type { MeasureLoad, ShardsOptions } from "../model/ShardsOptions.ts"
 import type { HostedWork } from "../standbys/hostWork.ts"
 import { makeCopiesReport } from "../standbys/reportCopies.ts"
-import { makeMeasureLoads } from "./measureLoads.ts"
 
 const ownedGauge = Metric.gauge("shards_owned", { description: "Shards that this process owns" })
 const failingGauge = Metric.gauge("shards_failing", {
@@ -134,3 +141,56 @@ const measureUsage = Effect.fnUntraced(function* (
     }
   })
 })
+
+/** The sum of a million amounts stays finite. */
+const Amount = Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1e18 }))
+const isAmount = Schema.is(Amount)
+const isAmounts = Schema.is(Schema.Record(Schema.String, Amount))
+
+/** Limits that keep a report within a renewal. */
+const dimensionsMax = 8
+const nameLengthMax = 32
+
+const isLoad = (load: unknown): load is Readonly<Record<string, number>> => {
+  if (load instanceof Promise || !isAmounts(load)) return false
+  const names = Object.keys(load)
+  return names.length <= dimensionsMax && names.every(({ length }) => length <= nameLengthMax)
+}
+
+const expected = `load must return at once a number from 0 to 1e18, or an object of up to ${dimensionsMax} such numbers with names of up to ${nameLengthMax} characters`
+
+/**
+ * Calls the user's `load` function for each shard. A shard for which it throws or returns an invalid result counts as
+ * idle. The first of a series of failures is logged.
+ */
+const makeMeasureLoads = (measure: MeasureLoad) => {
+  let wasFailing = false
+  const measureShard = (shard: number) =>
+    Result.try(() => {
+      const given: unknown = measure(shard)
+      const load = isAmount(given) ? { load: given } : given
+      if (given instanceof Promise) given.catch(() => {})
+      if (!isLoad(load)) throw new TypeError(expected)
+      return load
+    })
+
+  return Effect.fnUntraced(function* (shards: ReadonlyArray<number>): Effect.fn.Return<Measured> {
+    const results = shards.map(measureShard)
+    const failed = results.find(Result.isFailure)
+    if (failed !== undefined && !wasFailing)
+      yield* Effect.logWarning("the load function failed, so the shard counts as idle", {
+        shard: shards[results.indexOf(failed)],
+        reason: String(failed.failure)
+      })
+    wasFailing = failed !== undefined
+    const loads = results.map((result) => new Map(Result.isSuccess(result) ? Object.entries(result.success) : []))
+    const dimensions = [...new Set(loads.flatMap((load) => [...load.keys()]))].toSorted().slice(0, dimensionsMax)
+    return {
+      dimensions,
+      shards: shards.map((shard, index) => ({
+        shard,
+        amounts: dimensions.map((dimension) => loads[index]?.get(dimension) ?? 0)
+      }))
+    }
+  })
+}

@@ -1,12 +1,41 @@
 /** Tells other nodes about the entities of this process, and closes one for them. */
-import { Membership, type NodeId, PeerCalls } from "@coterie/membership"
-import { Effect } from "effect"
+import { Membership, type NodeId, PeerCall, PeerCalls } from "@coterie/membership"
+import { Effect, Schema } from "effect"
 
 import { showKey } from "../core/showKey.ts"
-import { entityCall, type KeyRequest, listEntitiesCall } from "../model/entityMessages.ts"
-import type { EntitySelection, KindEntityList } from "../model/entityReports.ts"
+import { CloseOutcome, EntitySelection, EntityStanding, KindEntityList } from "../model/entityReports.ts"
 import type { HostedEntities, KeyStanding } from "../model/HostedEntities.ts"
 import { emptyEntityList, mergeEntityLists } from "../model/mergeEntityLists.ts"
+
+/** Two lists of 100 keys, each with 1,000 escaped characters, for several kinds. */
+const replyBytesMax = 8 * 1024 * 1024
+
+/** The reply has each kind that has had entities at this owner. */
+const listEntitiesCall = PeerCall.make({
+  name: "shards.entities",
+  request: EntitySelection,
+  reply: Schema.Array(KindEntityList),
+  timeout: "2 seconds",
+  replyBytesMax,
+  isSlow: true
+})
+
+const KeyRequest = Schema.Struct({
+  space: Schema.String,
+  shard: Schema.Natural,
+  key: Schema.String,
+  close: Schema.Boolean
+})
+type KeyRequest = typeof KeyRequest.Type
+
+/** The reply is null if the shard has no entities there. After a close, it describes the key as it is then. */
+const entityCall = PeerCall.make({
+  name: "shards.entity",
+  request: KeyRequest,
+  reply: Schema.NullOr(Schema.Struct({ entity: EntityStanding, outcome: Schema.optionalKey(CloseOutcome) })),
+  timeout: "3 seconds",
+  isSlow: true
+})
 
 /** After looking at so many shards and entities, timers and sockets get their turn. */
 const perTurn = 1000

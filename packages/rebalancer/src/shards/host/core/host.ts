@@ -10,7 +10,6 @@ import { emptyOwnerTable } from "../../core/ownerTable.ts"
 import type { DropReason, HostEffect, HostEvent, HostOptions, HostState, HostStep } from "./hostState.ts"
 import { endLeases, takeLeases } from "./leaseShards.ts"
 import { stopWork, workEnded, workInterrupted } from "./letGo.ts"
-import { obeys } from "./newestTerm.ts"
 import { renewSoon, renewWhenDue } from "./renewLeases.ts"
 
 /** A process that has just started and owns nothing. */
@@ -130,4 +129,23 @@ const leave = (step: HostStep, atMost = Infinity): void => {
     if (step.effects.length >= atMost) break
   }
   renewSoon(step)
+}
+
+/**
+ * A host obeys the newest coordinator that it has heard of, and never an earlier one again.
+ *
+ * Returns whether a message of this term and coordinator counts. A higher term than before begins again: its
+ * coordinator has to list the shards, and to be told of them, before anything is leased.
+ */
+const obeys = (state: HostState, term: number, by = ""): boolean => {
+  if (term <= state.term) return term === state.term && by === state.termBy
+  state.term = term
+  state.termBy = by
+  state.heard = undefined
+  for (const hosted of state.shards.values()) {
+    hosted.isListed = false
+    hosted.isReported = false
+    hosted.toldAtMillis = Number.POSITIVE_INFINITY
+  }
+  return true
 }

@@ -11,7 +11,7 @@
  *
  * If the coordinator has not reassigned shard 7, and lists it again under the same token, b does not start it again,
  * but releases it (`letGo.ts`). The shard is then assigned anew, with a higher token. Once b has heard of a newer
- * coordinator, it ignores the earlier one (`newestTerm.ts`). Its running leases continue, and the new coordinator
+ * coordinator, it ignores the earlier one (`obeys` in `host.ts`). Its running leases continue, and the new coordinator
  * renews them after b has reported the shards.
  *
  * What must hold: the clock alone decides whether a shard is owned (`leaseLeftMillis`), even before a timer has fired,
