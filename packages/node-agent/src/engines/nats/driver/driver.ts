@@ -15,13 +15,7 @@ import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
 import { Cache, Duration, Effect, Exit, Result } from "effect"
 
 import type { RequestFailure } from "./connections.ts"
-import {
-  type JetStreamError,
-  lostContact,
-  type NatsFailure,
-  natsFailure,
-  type ReplicaHealth
-} from "./core/natsAnswers.ts"
+import { type JetStreamError, lostContact, natsFailure, type ReplicaHealth } from "./core/natsAnswers.ts"
 import { encodeRequest, type NatsGroup, type NatsRequest, parseGroup } from "./core/natsGroups.ts"
 import type { ServerInfo } from "./greeting.ts"
 import type { NatsClient } from "./NatsClient.ts"
@@ -103,10 +97,8 @@ export const readCluster = Effect.fnUntraced(function* (
   group: Exclude<NatsGroup, { readonly _tag: "Meta" }>
 ) {
   const request: NatsRequest = { _tag: "Info", group }
-  const { subject } = encodeRequest(request)
-  const text = yield* reasoned(driver.client.ask(request, driver.options.statusTimeout))
-  const { cluster, error, lastSequence } = yield* decodeCluster(subject, text)
-  if (error !== undefined) return yield* answerReason(driver, subject, error)
+  const { cluster, error, lastSequence } = yield* askFor(driver, request, decodeCluster)
+  if (error !== undefined) return yield* answerReason(driver, request, error)
   if (cluster === undefined) return yield* new Unsupported({ detail: "the server is not clustered" })
   return { ...cluster, lastSequence }
 })
@@ -262,6 +254,15 @@ const pingServer = ({ client, options, servers }: Parts, server: string) =>
     return yield* new Unavailable({ detail: `${address} is ${found.server_name} now, not ${server}` })
   })
 
+/** Asks by way of the local server, and decodes the response. */
+export const askFor = <A>(
+  { client, options }: Parts,
+  request: NatsRequest,
+  decode: (subject: string, text: string) => Effect.Effect<A, Reason>,
+  timeout = options.statusTimeout
+): Effect.Effect<A, Reason> =>
+  Effect.flatMap(reasoned(client.ask(request, timeout)), (text) => decode(encodeRequest(request).subject, text))
+
 /** Gives a failure to get an answer its place among the reasons of the port. */
 export const reasoned = <A>(effect: Effect.Effect<A, RequestFailure>): Effect.Effect<A, Reason> =>
   Effect.mapError(effect, (error) =>
@@ -271,17 +272,11 @@ export const reasoned = <A>(effect: Effect.Effect<A, RequestFailure>): Effect.Ef
   )
 
 /** The error for an invalid response from JetStream. */
-export const answerReason = (
-  { known }: Pick<Driver, "known">,
-  subject: string,
-  error: JetStreamError,
-  target = ""
-): Reason => natsReason(natsFailure(subject, error), known(), target)
-
-const natsReason = ({ _tag, detail }: NatsFailure, known: ReadonlyArray<string>, target: string): Reason => {
+export const answerReason = ({ known }: Parts, request: NatsRequest, error: JetStreamError, target = ""): Reason => {
+  const { _tag, detail } = natsFailure(encodeRequest(request).subject, error)
   switch (_tag) {
     case "UnknownGroup":
-      return new UnknownGroup({ known })
+      return new UnknownGroup({ known: known() })
     case "NotLeader":
       return new NotLeader({ leader: undefined })
     case "UnknownTarget":

@@ -6,15 +6,8 @@ import type { SkippedRecord } from "@coterie/election"
 import type { Reason } from "@coterie/election/driver"
 import { Duration, Effect, Metric } from "effect"
 
-import {
-  encodeRequest,
-  groupName,
-  isAssetName,
-  type NatsGroup,
-  type NatsRequest,
-  parseGroup
-} from "./core/natsGroups.ts"
-import { answerReason, type Driver, readCluster, reasoned } from "./driver.ts"
+import { groupName, isAssetName, type NatsGroup, type NatsRequest, parseGroup } from "./core/natsGroups.ts"
+import { answerReason, askFor, type Driver, readCluster, reasoned } from "./driver.ts"
 import { type AssetReading, decodePage } from "./replies.ts"
 
 const skippedTotal = Metric.counter("nats_discovery_skipped_total", {
@@ -169,7 +162,9 @@ const readPages = Effect.fnUntraced(function* (
   const skipped: Array<SkippedRecord> = []
   let offset = 0
   for (;;) {
-    const page = yield* readPage(driver, request(offset))
+    const asked = request(offset)
+    const page = yield* askFor(driver, asked, decodePage, Duration.sum(driver.options.statusTimeout, serverWait))
+    if (page.error !== undefined) return yield* answerReason(driver, asked, page.error)
     // A page is so many names long, whether they answered, are missing, or both.
     const names = new Set([...page.assets.map(({ name }) => name), ...page.missing])
     offset += names.size
@@ -181,16 +176,6 @@ const readPages = Effect.fnUntraced(function* (
     }
     if (names.size === 0 || offset >= page.total) return { assets, missing, skipped }
   }
-})
-
-const readPage = Effect.fnUntraced(function* (
-  driver: Driver,
-  request: Extract<NatsRequest, { readonly offset: number }>
-) {
-  const { subject } = encodeRequest(request)
-  const text = yield* reasoned(driver.client.ask(request, Duration.sum(driver.options.statusTimeout, serverWait)))
-  const page = yield* decodePage(subject, text)
-  return page.error === undefined ? page : yield* answerReason(driver, subject, page.error)
 })
 
 /** Reports a stream or consumer that cannot be asked about. */

@@ -6,10 +6,11 @@
  */
 import { type ReadableState, Unavailable, Unsupported } from "@coterie/election"
 import type { Reason } from "@coterie/election/driver"
-import { Cache, Duration, Effect, Exit, Option, Schema } from "effect"
+import { Cache, Duration, Effect, Exit, Schema } from "effect"
 
 import type { NatsRequest } from "./core/natsGroups.ts"
 import { accountOf, type Driver, groupOf, readCluster, reasoned } from "./driver.ts"
+import { decoderOf } from "./reports.ts"
 
 type RaftGroup = Pick<Extract<NatsRequest, { readonly _tag: "RaftState" }>, "account" | "raftGroup">
 
@@ -73,20 +74,18 @@ const Log = Schema.Struct({
   pindex: Schema.Natural,
   applied: Schema.Natural
 })
-const decodeReply = Schema.decodeUnknownOption(
-  Schema.fromJsonString(
-    Schema.Struct({
-      server: Schema.optionalKey(Schema.Struct({ domain: Schema.optionalKey(Schema.String) })),
-      data: Schema.Record(Schema.String, Schema.Record(Schema.String, Log))
-    })
-  )
+const decodeReply = decoderOf(
+  Schema.Struct({
+    server: Schema.optionalKey(Schema.Struct({ domain: Schema.optionalKey(Schema.String) })),
+    data: Schema.Record(Schema.String, Schema.Record(Schema.String, Log))
+  })
 )
 
 /** Empty for a server that is no replica, is of another domain, or whose answer cannot be read. */
-const logsIn = (reply: string, domain: string): ReadonlyArray<typeof Log.Type> =>
-  Option.toArray(decodeReply(reply)).flatMap(({ data, server }) =>
-    (server?.domain ?? "") === domain ? Object.values(data).flatMap((logs) => Object.values(logs)) : []
-  )
+const logsIn = (reply: string, domain: string): ReadonlyArray<typeof Log.Type> => {
+  const { data = {}, server } = decodeReply(reply) ?? {}
+  return (server?.domain ?? "") === domain ? Object.values(data).flatMap((logs) => Object.values(logs)) : []
+}
 
 /** The highest index in these logs, if they come from a majority by every replica's count. */
 const majorityIndex = (logs: ReadonlyArray<typeof Log.Type>): number | undefined => {

@@ -8,8 +8,8 @@ import type { Reason } from "@coterie/election/driver"
 import { monotonicMillis } from "@coterie/membership"
 import { Effect } from "effect"
 
-import { encodeRequest, groupName, isAssetName, type NatsRequest } from "./core/natsGroups.ts"
-import { accountOf, assetStatus, type Driver, reasoned } from "./driver.ts"
+import { groupName, isAssetName } from "./core/natsGroups.ts"
+import { accountOf, askFor, assetStatus, type Driver, reasoned } from "./driver.ts"
 import type { ServerInfo } from "./greeting.ts"
 import { type ListedGroup, type Listing, skipMalformed, withinLimit } from "./listGroups.ts"
 import { type AssetReading, decodeReplicas, decodeTerms } from "./replies.ts"
@@ -48,19 +48,10 @@ export const makeReadStatuses = (driver: Driver, list: Effect.Effect<Listing, Re
   })
 }
 
-const ask = <A>(
-  { client, options }: Driver,
-  request: NatsRequest,
-  decode: (subject: string, text: string) => Effect.Effect<A, Reason>
-) =>
-  Effect.flatMap(reasoned(client.ask(request, options.statusTimeout)), (text) =>
-    decode(encodeRequest(request).subject, text)
-  )
-
 const noTerms: ReadonlyMap<string, number> = new Map()
 
 const readTerms = (driver: Driver, { server_id: serverId }: ServerInfo, account: string) =>
-  ask(driver, { _tag: "RaftState", serverId, account, raftGroup: undefined }, decodeTerms).pipe(
+  askFor(driver, { _tag: "RaftState", serverId, account, raftGroup: undefined }, decodeTerms).pipe(
     Effect.orElseSucceed(() => undefined)
   )
 
@@ -71,7 +62,7 @@ const readTerms = (driver: Driver, { server_id: serverId }: ServerInfo, account:
 const readReport = Effect.fnUntraced(function* (driver: Driver, local: ServerInfo, account: string) {
   const { server_id, server_name: self } = local
   const request = { _tag: "Replicas", server: self, account, consumers: driver.options.consumers } as const
-  const { hasMetaLeader, serverId, streams } = yield* ask(driver, request, decodeReplicas)
+  const { hasMetaLeader, serverId, streams } = yield* askFor(driver, request, decodeReplicas)
   if (!hasMetaLeader || serverId !== server_id) return undefined
   const found: Array<ListedGroup> = [[groupName({ _tag: "Meta" }), undefined]]
   const skipped: Array<SkippedRecord> = []

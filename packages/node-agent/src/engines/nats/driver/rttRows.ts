@@ -6,8 +6,7 @@ import { type RttRows, Unsupported } from "@coterie/election"
 import type { Reason } from "@coterie/election/driver"
 import { Duration, Effect, Result } from "effect"
 
-import { encodeRequest, type NatsRequest } from "./core/natsGroups.ts"
-import { type Driver, readGroup, reasoned } from "./driver.ts"
+import { askFor, type Driver, readGroup, reasoned } from "./driver.ts"
 import { decodeRoutes, type RoutesReading } from "./replies.ts"
 
 /** Servers asked at a time. */
@@ -21,10 +20,9 @@ export const rttRows = (driver: Driver, group: string): Effect.Effect<RttRows, R
     }
     const { status } = yield* readGroup(driver, group)
     const { server_id: localId } = yield* reasoned(driver.client.local)
-    const local = yield* routesOf(driver, localId)
-    const others = yield* Effect.forEach(local.routes.keys(), (id) => Effect.result(routesOf(driver, id)), {
-      concurrency
-    })
+    const routesOf = (serverId: string) => askFor(driver, { _tag: "Routes", serverId }, decodeRoutes)
+    const local = yield* routesOf(localId)
+    const others = yield* Effect.forEach(local.routes.keys(), (id) => Effect.result(routesOf(id)), { concurrency })
     const readings = [local, ...others.filter(Result.isSuccess).map(({ success }) => success)]
     const names = new Map(readings.map(({ server }) => [server.id, server.name]))
     const replicas = new Set(status.voters.map(({ id }) => id))
@@ -34,13 +32,6 @@ export const rttRows = (driver: Driver, group: string): Effect.Effect<RttRows, R
         .map(({ routes, server }) => [server.name, rowOf(routes, names, replicas)])
     )
   })
-
-const routesOf = ({ client, options }: Driver, serverId: string): Effect.Effect<RoutesReading, Reason> => {
-  const request: NatsRequest = { _tag: "Routes", serverId }
-  return Effect.flatMap(reasoned(client.ask(request, options.statusTimeout)), (text) =>
-    decodeRoutes(encodeRequest(request).subject, text)
-  )
-}
 
 const rowOf = (
   routes: RoutesReading["routes"],

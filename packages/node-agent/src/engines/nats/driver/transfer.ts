@@ -19,7 +19,7 @@ import { Duration, Effect, Result, Schedule } from "effect"
 
 import { isUncertain, lostContact, natsFailure, obeysTarget, unfitToLead } from "./core/natsAnswers.ts"
 import { encodeRequest, type NatsGroup, type NatsRequest } from "./core/natsGroups.ts"
-import { answerReason, type Driver, groupOf, type NatsReading, probeReplica, readGroup, reasoned } from "./driver.ts"
+import { answerReason, askFor, type Driver, groupOf, type NatsReading, probeReplica, readGroup } from "./driver.ts"
 import { decodeStepDown } from "./replies.ts"
 import { decoderOf, RollCallReply } from "./reports.ts"
 
@@ -127,14 +127,13 @@ const send = (
 ): Effect.Effect<SentFailure | undefined> => {
   const request: NatsRequest = { _tag: "StepDown", group, preferred }
   const { subject } = encodeRequest(request)
-  return reasoned(driver.client.ask(request, driver.options.transferTimeout)).pipe(
-    Effect.flatMap((text) => decodeStepDown(subject, text)),
+  return askFor(driver, request, decodeStepDown, driver.options.transferTimeout).pipe(
     Effect.map(({ error, success }): SentFailure | undefined => {
       const problem = success === true ? undefined : (error ?? { code: 0, description: "no success" })
       return problem === undefined
         ? undefined
         : {
-            reason: answerReason(driver, subject, problem, preferred),
+            reason: answerReason(driver, request, problem, preferred),
             isUncertain: isUncertain(natsFailure(subject, problem))
           }
     }),
