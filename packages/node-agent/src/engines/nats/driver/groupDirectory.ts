@@ -6,7 +6,8 @@
  * the previous list instead.
  */
 import type { SkippedRecord } from "@coterie/election"
-import { Duration, Effect, Fiber, type Scope } from "effect"
+import type { Reason } from "@coterie/election/driver"
+import { Duration, Effect, Fiber } from "effect"
 
 import type { Driver } from "./driver.ts"
 import { listGroups, type Listing } from "./listGroups.ts"
@@ -30,16 +31,22 @@ export const makeGroupDirectory = Effect.fnUntraced(function* (
       onListed([...found.groups.keys()])
       skipped = found.skipped
     })
-  const listing = yield* makeCachedListing({
-    list: Effect.tap(listGroups(driver), remember),
-    // Names rarely change, but the old list's leaders may be outdated.
-    aged: (old: Listing): Listing => ({
-      ...old,
-      groups: new Map(Array.from(old.groups.keys(), (name) => [name, undefined]))
-    }),
-    isAwake: Effect.isSuccess(driver.client.ping(driver.options.url, awakeTimeout)),
-    timeout: listTimeout
-  })
+  const scope = yield* Effect.scope
+  let last: Listing | undefined
+  let running: Fiber.Fiber<Listing, Reason> | undefined
+  const list = Effect.tap(listGroups(driver), (found) => remember((last = found)))
+  // One listing runs at a time. Concurrent callers share it, and it continues if they give up.
+  const joined = Effect.suspend(() =>
+    running !== undefined && running.pollUnsafe() === undefined
+      ? Effect.succeed(running)
+      : Effect.tap(Effect.forkIn(list, scope), (fiber) => Effect.sync(() => (running = fiber)))
+  )
+  const old = Effect.sleep(listTimeout).pipe(
+    // If the server does not respond at all, an old list would hide the outage.
+    Effect.andThen(Effect.isSuccess(driver.client.ping(driver.options.url, awakeTimeout))),
+    Effect.flatMap((isAwake) => (isAwake && last !== undefined ? Effect.succeed(namesOnly(last)) : Effect.never))
+  )
+  const listing = Effect.flatMap(joined, (fiber) => Effect.raceFirst(Fiber.join(fiber), old))
   return {
     list: Effect.map(listing, ({ groups }) => [...groups.keys()]),
     statuses: Effect.map(Effect.tap(makeReadStatuses(driver, listing), remember), ({ groups }) => groups),
@@ -47,39 +54,8 @@ export const makeGroupDirectory = Effect.fnUntraced(function* (
   }
 })
 
-interface SlowList<A, E> {
-  /** Lists the current groups. It has its own timeouts. */
-  readonly list: Effect.Effect<A, E>
-  /** The part of an earlier list that can still be used. */
-  readonly aged: (list: A) => A
-  /** Whether the server responds at all. If it does not, an old list would hide the outage. */
-  readonly isAwake: Effect.Effect<boolean>
-  /** How long to wait for a new list when there is an old one. */
-  readonly timeout: Duration.Input
-}
-
-/**
- * Runs one listing at a time, which concurrent callers share, and which continues if they give up. A caller that has
- * waited for `timeout` gets the previous list, if there is one.
- */
-const makeCachedListing = <A, E>({
-  aged,
-  isAwake,
-  list,
-  timeout
-}: SlowList<A, E>): Effect.Effect<Effect.Effect<A, E>, never, Scope.Scope> =>
-  Effect.map(Effect.scope, (scope) => {
-    let last: A | undefined
-    let running: Fiber.Fiber<A, E> | undefined
-    const listing = Effect.tap(list, (found) => Effect.sync(() => (last = found)))
-    const joined = Effect.suspend(() =>
-      running !== undefined && running.pollUnsafe() === undefined
-        ? Effect.succeed(running)
-        : Effect.tap(Effect.forkIn(listing, scope), (fiber) => Effect.sync(() => (running = fiber)))
-    )
-    const old = Effect.sleep(timeout).pipe(
-      Effect.andThen(isAwake),
-      Effect.flatMap((awake) => (awake && last !== undefined ? Effect.succeed(aged(last)) : Effect.never))
-    )
-    return Effect.flatMap(joined, (fiber) => Effect.raceFirst(Fiber.join(fiber), old))
-  })
+/** Names rarely change, but the old list's leaders may be outdated. */
+const namesOnly = (old: Listing): Listing => ({
+  ...old,
+  groups: new Map(Array.from(old.groups.keys(), (name) => [name, undefined]))
+})
