@@ -16,7 +16,7 @@ import { Cache, Duration, Effect, Exit, Result } from "effect"
 
 import type { RequestFailure } from "./connections.ts"
 import { type JetStreamError, lostContact, natsFailure, type ReplicaHealth } from "./core/natsAnswers.ts"
-import { encodeRequest, type NatsGroup, type NatsRequest, parseGroup } from "./core/natsGroups.ts"
+import { type AssetGroup, encodeRequest, type NatsGroup, type NatsRequest, parseGroup } from "./core/natsGroups.ts"
 import type { ServerInfo } from "./greeting.ts"
 import type { NatsClient } from "./NatsClient.ts"
 import type { NatsOptions } from "./NatsOptions.ts"
@@ -92,10 +92,7 @@ export const groupOf = ({ known, options }: Parts, name: string): Effect.Effect<
 }
 
 /** Reads a stream's or consumer's replicas; its leader answers, or in its absence any of them. */
-export const readCluster = Effect.fnUntraced(function* (
-  driver: Parts,
-  group: Exclude<NatsGroup, { readonly _tag: "Meta" }>
-) {
+export const readCluster = Effect.fnUntraced(function* (driver: Parts, group: AssetGroup) {
   const request: NatsRequest = { _tag: "Info", group }
   const { cluster, error, lastSequence } = yield* askFor(driver, request, decodeCluster)
   if (error !== undefined) return yield* answerReason(driver, request, error)

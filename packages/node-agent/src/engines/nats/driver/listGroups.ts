@@ -6,7 +6,14 @@ import type { SkippedRecord } from "@coterie/election"
 import type { Reason } from "@coterie/election/driver"
 import { Duration, Effect, Metric } from "effect"
 
-import { groupName, isAssetName, type NatsGroup, type NatsRequest, parseGroup } from "./core/natsGroups.ts"
+import {
+  type AssetGroup,
+  groupName,
+  isAssetName,
+  type NatsGroup,
+  type NatsRequest,
+  parseGroup
+} from "./core/natsGroups.ts"
 import { answerReason, askFor, type Driver, readCluster, reasoned } from "./driver.ts"
 import { type AssetReading, decodePage } from "./replies.ts"
 
@@ -84,7 +91,6 @@ export const withinLimit = Effect.fnUntraced(function* (
 const hosts = ({ cluster: { leader, replicas } }: Pick<AssetReading, "cluster">, self: string): boolean =>
   replicas.size > 0 && (leader === self || replicas.has(self))
 
-type AssetGroup = Exclude<NatsGroup, { readonly _tag: "Meta" }>
 type ConsumerGroup = Extract<NatsGroup, { readonly _tag: "Consumer" }>
 
 /** The local server, and the groups of the last list. */

@@ -22,6 +22,7 @@ import { Effect, Layer } from "effect"
 
 import { makeConnections } from "./connections.ts"
 import { lostContact } from "./core/natsAnswers.ts"
+import { metaLeaderIn, reportBy } from "./core/ownReports.ts"
 import { fenceTag, hostsOf } from "./core/placement.ts"
 import { decodeServerInfo } from "./greeting.ts"
 import { askEvidence } from "./members/askEvidence.ts"
@@ -29,7 +30,7 @@ import { unloadedAt } from "./members/core/unloaded.ts"
 import { offlineAssets } from "./members/offlineAssets.ts"
 import { sendChange } from "./members/sendChange.ts"
 import { haveReached, lastSequences, leftoversIn, replicaSetsIn } from "./members/streamReplicas.ts"
-import { type Link, metaLeaderIn, surveyAddresses, surveyJetStream } from "./members/surveyServers.ts"
+import { type Link, surveyAddresses, surveyJetStream } from "./members/surveyServers.ts"
 import { NatsOptions } from "./NatsOptions.ts"
 import { nameOfPeer } from "./peerNames.ts"
 import type { JetStreamReport, Peer, ServerReport } from "./reports.ts"
@@ -107,7 +108,7 @@ const memberOf = (
   addresses: ReadonlyArray<ServerReport>
 ): ObservedMember => {
   const report = reports.find(({ data, server }) => server.name === name && data.disabled !== true)
-  const listens = addresses.find(({ server }) => server.name === name)?.data
+  const listens = reportBy(addresses, name)?.data
   const isLost = lostContact({ isCurrent: current, isOffline: offline, sinceContactMillis: active / 1e6 }) !== undefined
   const answers = report !== undefined && !isLost
   return {

@@ -6,7 +6,8 @@ import { Unavailable } from "@coterie/election"
 import { type Reason, within } from "@coterie/election/driver"
 import { Duration, Effect } from "effect"
 
-import { greet, parseAddress } from "./greeting.ts"
+import { normalized } from "./core/addresses.ts"
+import { greet } from "./greeting.ts"
 import type { NatsOptions } from "./NatsOptions.ts"
 
 /** Addresses by server name. */
@@ -41,9 +42,9 @@ export const makeServerDirectory = (
   const discover = Effect.gen(function* () {
     const { connect_urls = [], server_name } = yield* local
     addresses.set(server_name, options.url)
-    const taken = new Set([...addresses.values()].map(endpoint))
-    const unknownServers = [...connect_urls, ...options.servers].filter(
-      (address) => isAddress(address) && !taken.has(endpoint(address))
+    const taken = new Set([...addresses.values()].flatMap(normalized))
+    const unknownServers = [...connect_urls, ...options.servers].filter((address) =>
+      normalized(address).some((endpoint) => !taken.has(endpoint))
     )
     yield* Effect.forEach(unknownServers.slice(0, unknownServersMax), meet, { concurrency, discard: true })
     return unknownServers.length
@@ -52,7 +53,7 @@ export const makeServerDirectory = (
   const all = Effect.gen(function* () {
     const { connect_urls = [], server_name } = yield* local
     const urls = connect_urls
-      .filter(isAddress)
+      .filter((address) => normalized(address).length > 0)
       .slice(0, unknownServersMax)
       .map((address) => `${new URL(options.url).protocol}//${address}`)
       .concat(options.servers)
@@ -89,10 +90,3 @@ export const makeServerDirectory = (
 
 /** Addresses asked in one search. */
 const unknownServersMax = 1000
-
-const isAddress = (text: string): boolean => URL.canParse(text.includes("://") ? text : `nats://${text}`)
-
-const endpoint = (address: string): string => {
-  const { host, port } = parseAddress(address)
-  return `${host} ${port}`
-}

@@ -4,6 +4,7 @@ import type { EngineMember, ReplicaCopy, ReplicaGroup } from "@coterie/election"
 import { type Asset, hasUncertainVoters, holdersOf, isHeard, streamNameOf, unreported } from "./assets.ts"
 import type { NatsFacts } from "./facts.ts"
 import { errorsOf, isAbout } from "./healthErrors.ts"
+import { reportBy } from "./ownReports.ts"
 import { type Host, hostsOf, whyMayNotTake } from "./placement.ts"
 import { isRunning } from "./servers.ts"
 import { isIdle, isResting } from "./times.ts"
@@ -125,7 +126,7 @@ const isVolatile = (asset: Asset, { memoryStreams }: Context): boolean =>
 
 /** A rescue lowers the meta group's quorum. Without these servers, which are down, a majority is that quorum. */
 const excusedByRescue = ({ system }: NatsFacts, meta: Asset, { up }: Context): ReadonlyArray<string> => {
-  const leading = system?.jetStream.find(({ server }) => server.name === meta.leader)
+  const leading = reportBy(system?.jetStream, meta.leader)
   const quorum = leading?.data.meta_cluster?.quorum_needed ?? Infinity
   const voters = holdersOf(meta)
   return voters.filter((name) => !up.has(name)).slice(0, Math.max(0, voters.length - (2 * quorum - 1)))

@@ -2,6 +2,7 @@
 import type { NatsPoll } from "../NatsSurvey.ts"
 import type { HealthReport } from "../reports.ts"
 import type { Asset } from "./assets.ts"
+import { reportBy } from "./ownReports.ts"
 
 /** The errors of a health check, sorted. */
 export const errorsIn = (report: HealthReport | undefined): ReadonlyArray<string> =>
@@ -9,7 +10,7 @@ export const errorsIn = (report: HealthReport | undefined): ReadonlyArray<string
 
 /** The errors of this server's health check, sorted. */
 export const errorsOf = ({ system }: NatsPoll, name: string): ReadonlyArray<string> =>
-  errorsIn(system?.health.find(({ server }) => server.name === name))
+  errorsIn(reportBy(system?.health, name))
 
 /** Whether the error says that JetStream is configured, but turned off. */
 export const isAboutOff = (error: string): boolean => error.includes("(10076)")

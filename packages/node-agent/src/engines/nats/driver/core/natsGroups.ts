@@ -6,6 +6,9 @@ export type NatsGroup =
   | { readonly _tag: "Stream"; readonly stream: string }
   | { readonly _tag: "Consumer"; readonly stream: string; readonly consumer: string }
 
+/** A stream or a consumer. */
+export type AssetGroup = Exclude<NatsGroup, { readonly _tag: "Meta" }>
+
 /** The group's name: `meta`, `stream/ORDERS` or `consumer/ORDERS/worker`. */
 export const groupName = (group: NatsGroup): string => {
   switch (group._tag) {
@@ -35,7 +38,7 @@ export const isAssetName = (text: string): boolean => /^[^\s.*>/\\\p{Cc}]{1,255}
 export type NatsRequest =
   | { readonly _tag: "StreamList"; readonly offset: number }
   | { readonly _tag: "ConsumerList"; readonly stream: string; readonly offset: number }
-  | { readonly _tag: "Info"; readonly group: Exclude<NatsGroup, { readonly _tag: "Meta" }> }
+  | { readonly _tag: "Info"; readonly group: AssetGroup }
   /** The streams and consumers of which one server has a replica. */
   | {
       readonly _tag: "Replicas"

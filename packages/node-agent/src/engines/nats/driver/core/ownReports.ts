@@ -1,6 +1,16 @@
-/** Separates the reports of one JetStream cluster from those of its neighbours. */
+/** Tells whose a report is, and separates the reports of one JetStream cluster from those of its neighbours. */
 import type { ServerInfo } from "../greeting.ts"
 import type { JetStreamReport, ServerReport } from "../reports.ts"
+
+/** The report of the server with this name. */
+export const reportBy = <Report extends Pick<ServerReport, "server">>(
+  reports: ReadonlyArray<Report> | undefined,
+  name: string | undefined
+): Report | undefined => reports?.find(({ server }) => server.name === name)
+
+/** The report of the server that says it leads the meta group. */
+export const metaLeaderIn = (reports: ReadonlyArray<JetStreamReport>): JetStreamReport | undefined =>
+  reports.find(({ data, server }) => data.meta_cluster?.leader === server.name)
 
 /**
  * Whether two reports come from one server. A name is unique only within a cluster, and a cluster's only within a

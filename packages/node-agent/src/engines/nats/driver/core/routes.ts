@@ -3,6 +3,8 @@ import type { EngineMember } from "@coterie/election"
 
 import type { NatsPoll } from "../NatsSurvey.ts"
 import { type Asset, isHeard, unreported } from "./assets.ts"
+import { reportBy } from "./ownReports.ts"
+import { servingIn } from "./servers.ts"
 
 /** Routes that do not work. */
 export interface RouteGap {
@@ -42,11 +44,12 @@ export const inTouch = ({ heardBy = new Map() }: NatsPoll): ReadonlyArray<string
  */
 const missingRoutes = (poll: NatsPoll): ReadonlyArray<RouteGap> => {
   const { contacts, entry, heardBy } = poll
-  const running = contacts.flatMap(({ address, info, silence }) =>
-    info === undefined || silence !== undefined || info.cluster !== entry?.cluster
-      ? []
-      : [{ address, id: info.server_id, name: info.server_name, advertised: info.connect_urls ?? [] }]
-  )
+  const running = servingIn(contacts, entry?.cluster).map(({ address, info }) => ({
+    address,
+    id: info.server_id,
+    name: info.server_name,
+    advertised: info.connect_urls ?? []
+  }))
   type Server = (typeof running)[number]
   const isUnlisted = (one: Server, other: Server) =>
     [one, other].every(({ address, advertised }) => advertised.includes(address)) &&
@@ -122,7 +125,7 @@ const withoutLeader = (poll: NatsPoll, members: ReadonlyArray<EngineMember>): Is
   const far = unrouted(poll)
   if (far.length > 0) return { near: reported(poll), far }
   const { connect_urls, server_name: name } = entry
-  const remotes = system?.servers.find(({ server }) => server.name === name)?.data.remotes
+  const remotes = reportBy(system?.servers, name)?.data.remotes
   const isAlone =
     (remotes === 0 || connect_urls?.length === 1) &&
     members.every((one) => one.name === name || one.silence?.cause === "unknown")

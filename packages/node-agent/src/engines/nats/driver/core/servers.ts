@@ -6,6 +6,7 @@ import type { Contact, NatsPoll } from "../NatsSurvey.ts"
 import type { JetStreamReport } from "../reports.ts"
 import { type Asset, holdersOf, isHeard } from "./assets.ts"
 import { errorsOf, isAboutOff } from "./healthErrors.ts"
+import { reportBy } from "./ownReports.ts"
 import type { Poll } from "./Poll.ts"
 
 /** A server at its limit of connections runs, and has a finding of its own. */
@@ -14,6 +15,12 @@ export const isFull = ({ silence }: Contact): boolean => /maximum connections/i.
 /** A server that only rejects us is still running. */
 export const isRunning = ({ isReachedByPeers, silence }: EngineMember): boolean =>
   silence === undefined || isReachedByPeers === true || silence.cause === "login" || silence.cause === "certificate"
+
+/** The contacts with the servers of this cluster that take clients. */
+export const servingIn = (contacts: ReadonlyArray<Contact>, cluster: string | undefined) =>
+  contacts.flatMap(({ address, info, silence }) =>
+    info === undefined || silence !== undefined || info.cluster !== cluster ? [] : [{ address, info }]
+  )
 
 /** The greetings of the servers in the entry's cluster. */
 export const routedServers = ({ contacts, entry }: Poll): ReadonlyArray<ServerInfo> =>
@@ -39,7 +46,7 @@ export const withoutJetStream = (
 ): ReadonlyArray<string> =>
   members
     .filter(({ isOutOfReach, name, silence }) => {
-      const report = system?.jetStream.find(({ server }) => server.name === name)
+      const report = reportBy(system?.jetStream, name)
       const info = contacts.find((contact) => contact.info?.server_name === name)?.info
       return (
         (silence === undefined || isOutOfReach === true) &&
@@ -133,7 +140,7 @@ const memberOf = (poll: Poll, name: string, isHeardFrom: boolean): EngineMember 
   const { contacts, system } = poll
   const contact = contactOf(poll, name)
   const greeting = contacts.find(({ info }) => info?.server_name === name)?.info
-  const { data, server } = system?.jetStream.find((report) => report.server.name === name) ?? {}
+  const { data, server } = reportBy(system?.jetStream, name) ?? {}
   const silence = silenceAt(poll, name, contact, isHeardFrom)
   return {
     name,
@@ -217,12 +224,12 @@ export const unnamedContacts = ({ contacts }: Poll, members: ReadonlyArray<Engin
   contacts.filter(({ address, info }) => info === undefined && !members.some((member) => member.address === address))
 
 const listeningAddress = ({ system }: Poll, name: string): string | undefined => {
-  const data = system?.servers.find(({ server }) => server.name === name)?.data
+  const data = reportBy(system?.servers, name)?.data
   return data && `${data.host}:${data.port}`
 }
 
 const listeningHost = ({ system }: Poll, name: string): string | undefined => {
-  const host = system?.servers.find(({ server }) => server.name === name)?.data.host
+  const host = reportBy(system?.servers, name)?.data.host
   return host === "0.0.0.0" || host === "::" ? undefined : host
 }
 

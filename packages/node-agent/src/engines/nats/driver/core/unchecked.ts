@@ -3,9 +3,10 @@ import type { EngineReading, Unchecked } from "@coterie/election"
 
 import type { NatsFacts } from "./facts.ts"
 import { errorsIn, isAboutOff, isAboutProgress } from "./healthErrors.ts"
+import { reportBy } from "./ownReports.ts"
 import { inTouch } from "./routes.ts"
 import { unhealthy } from "./rules/health.ts"
-import { isRunning, unnamedContacts } from "./servers.ts"
+import { isRunning, servingIn, unnamedContacts } from "./servers.ts"
 import { namesOf } from "./words.ts"
 
 const limit = (one: Unchecked): Unchecked => ({ ...one, isLimit: true })
@@ -155,8 +156,7 @@ const ofAccount = ({ consumers, denied, limits, members, streams, system }: Nats
 
 const isInOtherCluster = ({ contacts, entry, system }: NatsFacts, name: string): boolean => {
   const known =
-    system?.jetStream.find(({ server }) => server.name === name)?.server ??
-    contacts.find(({ info }) => info?.server_name === name)?.info
+    reportBy(system?.jetStream, name)?.server ?? contacts.find(({ info }) => info?.server_name === name)?.info
   return known !== undefined && known.cluster !== entry?.cluster
 }
 
@@ -166,11 +166,7 @@ const ofNetwork = (facts: NatsFacts): Candidates => {
   const unreached = isForwarded ? [] : unnamedContacts(facts, members).map(({ address }) => address)
   const far = members.filter(({ name }) => isInOtherCluster(facts, name)).filter(isRunning)
   const running = members.filter(isRunning).length - far.length
-  const reached = new Set(
-    contacts.flatMap(({ info, silence }) =>
-      silence || info === undefined || info.cluster !== entry?.cluster ? [] : info.server_id
-    )
-  )
+  const reached = new Set(servingIn(contacts, entry?.cluster).map(({ info }) => info.server_id))
   return [
     // With two servers, a dead route ends the quorum, which shows by itself.
     running > 2 &&

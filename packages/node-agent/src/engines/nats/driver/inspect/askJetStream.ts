@@ -6,8 +6,8 @@ import { Duration, Effect, Result } from "effect"
 
 import type { RequestFailure } from "../connections.ts"
 import { hasUnreportedConsumers, isHeard } from "../core/assets.ts"
-import { isAssetName, type NatsGroup, type NatsRequest } from "../core/natsGroups.ts"
-import { isSameServer, ownReports } from "../core/ownReports.ts"
+import { type AssetGroup, isAssetName, type NatsRequest } from "../core/natsGroups.ts"
+import { isSameServer, metaLeaderIn, ownReports } from "../core/ownReports.ts"
 import type { Driver } from "../driver.ts"
 import type { ServerInfo } from "../greeting.ts"
 import type { JetStreamAnswers, ListFailure, Listing, SystemReports } from "../NatsSurvey.ts"
@@ -148,7 +148,7 @@ const readPage = (inquiry: Inquiry, request: NatsRequest): Effect.Effect<ListPag
 
 interface Kind<A> {
   readonly nameOf: (asset: A) => string
-  readonly groupOf: (name: string) => Exclude<NatsGroup, { readonly _tag: "Meta" }>
+  readonly groupOf: (name: string) => AssetGroup
   readonly decode: (text: string) => A | undefined
 }
 
@@ -257,7 +257,7 @@ const haveAllAnswered = (
   reports: ReadonlyArray<JetStreamReport>,
   { cluster, connect_urls = [] }: ServerInfo
 ): boolean => {
-  const meta = reports.find(({ data, server }) => data.meta_cluster?.leader === server.name)?.data.meta_cluster
+  const meta = metaLeaderIn(reports)?.data.meta_cluster
   if (cluster === undefined && meta === undefined) return reports.length > 0
   // Without JetStream, only the advertised addresses tell how many servers there are.
   if (meta === undefined)

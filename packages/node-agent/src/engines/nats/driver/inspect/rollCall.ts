@@ -4,6 +4,7 @@
  */
 import { Duration, Effect, Fiber } from "effect"
 
+import { servingIn } from "../core/servers.ts"
 import type { Contact, NatsPoll } from "../NatsSurvey.ts"
 import { decoderOf, RollCallReply } from "../reports.ts"
 import type { Inquiry } from "./askJetStream.ts"
@@ -24,13 +25,7 @@ export const rollCall = Effect.fnUntraced(function* (
   attempts: ReadonlyArray<Fiber.Fiber<Contact>>
 ): Effect.fn.Return<NatsPoll["heardBy"]> {
   const contacts = yield* Fiber.joinAll(attempts)
-  const addresses = new Map(
-    contacts.flatMap(({ address, info, silence }) =>
-      info === undefined || silence !== undefined || info.cluster !== server.cluster
-        ? []
-        : [[info.server_id, address] as const]
-    )
-  )
+  const addresses = new Map(servingIn(contacts, server.cluster).map(({ address, info }) => [info.server_id, address]))
   if (addresses.size < serversMin || addresses.size > serversMax) return undefined
   if (Duration.isLessThan(yield* left, replyTimeout)) return undefined
   const callAt = Effect.fnUntraced(function* ([id, address]: readonly [string, string]) {

@@ -8,7 +8,7 @@ import type { Unreadable } from "@coterie/election/driver"
 import { Duration, Effect, type Schema } from "effect"
 
 import type { Connections } from "../connections.ts"
-import { isSameServer, ownReports } from "../core/ownReports.ts"
+import { isSameServer, metaLeaderIn, ownReports } from "../core/ownReports.ts"
 import type { ServerInfo } from "../greeting.ts"
 import type { NatsOptions } from "../NatsOptions.ts"
 import { decoderOf, HealthReport, JetStreamReport, ServerReport } from "../reports.ts"
@@ -76,10 +76,6 @@ const answersOf = <A extends Pick<ServerReport, "server">>(
   keep: (reports) => reports.filter((report) => servers.some((known) => isSameServer(known, report))),
   isComplete: (reports) => reports.length >= servers.length
 })
-
-/** The report of the server that says it leads the meta group. */
-export const metaLeaderIn = (reports: ReadonlyArray<JetStreamReport>): JetStreamReport | undefined =>
-  reports.find(({ data, server }) => data.meta_cluster?.leader === server.name)
 
 interface Survey<A> {
   readonly subject: string

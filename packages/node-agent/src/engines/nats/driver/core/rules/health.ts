@@ -4,6 +4,7 @@ import { type Detection, rule } from "@coterie/election/rules"
 import { unreported } from "../assets.ts"
 import type { NatsFacts } from "../facts.ts"
 import { errorsOf, isAboutMeta, isAboutOff, isAboutProgress, subjectOfError } from "../healthErrors.ts"
+import { reportBy } from "../ownReports.ts"
 import { graceMillis } from "../times.ts"
 import { namesOf } from "../words.ts"
 
@@ -57,7 +58,7 @@ const failureOf = (facts: NatsFacts, name: string): ReadonlyArray<Failure> => {
 /** The error names only the streams that the server misses, and its log says nothing. */
 const missingAccount = ({ system }: NatsFacts, name: string, error: string): string | undefined => {
   const { account } = subjectOfError(error)
-  const report = system?.jetStream.find(({ server }) => server.name === name)?.data
+  const report = reportBy(system?.jetStream, name)?.data
   if (report === undefined || report.disabled === true) return undefined
   return (report.account_details ?? []).some(({ id }) => id === account) ? undefined : account
 }

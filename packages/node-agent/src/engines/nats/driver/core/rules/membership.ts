@@ -4,6 +4,7 @@ import { type Detection, rule, type Rule } from "@coterie/election/rules"
 import { holdersOf, metaSizeOf } from "../assets.ts"
 import type { NatsFacts } from "../facts.ts"
 import { errorsOf, isAboutOff } from "../healthErrors.ts"
+import { reportBy } from "../ownReports.ts"
 import { routedServers } from "../servers.ts"
 import { graceMillis, millisOf } from "../times.ts"
 import { namesOf, subjectOf } from "../words.ts"
@@ -94,8 +95,8 @@ const duplicateName = rule({
 /** Containers have their own files, and show that by listening at the same address and port. */
 const findSharedStores = ({ members, system }: NatsFacts) => {
   const servers = members.flatMap(({ address, host = URL.parse(`tcp://${address ?? ""}`)?.hostname, name }) => {
-    const directory = system?.jetStream.find(({ server }) => server.name === name)?.data.config?.store_dir
-    const varz = system?.servers.find(({ server }) => server.name === name)?.data
+    const directory = reportBy(system?.jetStream, name)?.data.config?.store_dir
+    const varz = reportBy(system?.servers, name)?.data
     const ports = [varz?.port, varz?.cluster.cluster_port]
     return host === undefined || host === "" || directory?.startsWith("/") !== true
       ? []
