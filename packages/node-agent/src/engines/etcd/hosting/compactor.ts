@@ -13,18 +13,18 @@ import { Effect } from "effect"
 import { isWithin } from "../../../core/releases.ts"
 import { attempt } from "../../../system/attempt.ts"
 import { fileUse } from "../../../system/fileUse.ts"
-import { type Access, askReplica } from "../../askReplica.ts"
+import type { Access } from "../../askReplica.ts"
 import type { Compact } from "../../EngineHosting.ts"
 import { valueOf } from "../../replicaFlags.ts"
 import { adminOf } from "./adminOf.ts"
-import { gaugeOf } from "./gaugeOf.ts"
 import { walPath } from "./logFiles.ts"
+import { gaugeOf, metricsAt } from "./metrics.ts"
 
 /** For one process. */
 export const compactor = Effect.fnUntraced(function* (access: Access, url: string, dataDirectory: string) {
   const admin = yield* adminOf(access, url)
   const database = fileUse(join(dataDirectory, "member/snap/db"))
-  const metrics = Effect.map(askReplica(access, `${url}/metrics`), (response) => response?.body ?? "")
+  const metrics = metricsAt(access, url)
   let quota = Number.NaN
   let seen = { changedAt: 0, usedBytes: 0 }
   /** The least that has been in use since the last compaction, which frees its pages bit by bit. */

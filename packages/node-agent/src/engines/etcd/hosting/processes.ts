@@ -20,8 +20,8 @@ import { adminOf } from "./adminOf.ts"
 import { checkPages } from "./checkPages.ts"
 import { compactor, logFlags } from "./compactor.ts"
 import { nextRevision } from "./core/nextRevision.ts"
-import { gaugeOf } from "./gaugeOf.ts"
 import { commitLog, readLog, walPath } from "./logFiles.ts"
+import { gaugeOf, metricsAt } from "./metrics.ts"
 import { lastRevisionIn, markCompacted } from "./revisionFile.ts"
 import { streamSnapshot } from "./streamSnapshot.ts"
 
@@ -90,12 +90,11 @@ const clusterVersionAt = (access: Access, url: string) =>
 
 /** What the quota counts. The file is longer, because it grows by up to 16 MiB ahead of the data. */
 const countSize = (access: Access, url: string): Effect.Effect<CountedSize, string> =>
-  Effect.map(askReplica(access, `${url}/metrics`), (response) => {
-    const sample = (name: string) => gaugeOf(response?.body ?? "", name)
-    const bytes = sample("etcd_mvcc_db_total_size_in_bytes")
+  Effect.map(metricsAt(access, url), (metrics) => {
+    const bytes = gaugeOf(metrics, "etcd_mvcc_db_total_size_in_bytes")
     const log = {
-      applied: sample("etcd_server_proposals_applied_total"),
-      committed: sample("etcd_server_proposals_committed_total")
+      applied: gaugeOf(metrics, "etcd_server_proposals_applied_total"),
+      committed: gaugeOf(metrics, "etcd_server_proposals_committed_total")
     }
     return bytes > 0 ? { bytes, log } : {}
   })
@@ -149,9 +148,9 @@ const found = Effect.fnUntraced(function* (founding: Founding, data: FoundingDat
 
 /** A member shows this without a quorum too. 0 if it does not respond. */
 const revisionAt = (access: Access, url: string) =>
-  askReplica(access, `${url}/metrics`).pipe(
+  metricsAt(access, url).pipe(
     Effect.timeout("5 seconds"),
-    Effect.map((response) => gaugeOf(response?.body ?? "", "etcd_debugging_mvcc_current_revision")),
+    Effect.map((metrics) => gaugeOf(metrics, "etcd_debugging_mvcc_current_revision")),
     Effect.filterOrFail(Number.isSafeInteger),
     Effect.orElseSucceed(() => 0)
   )
@@ -274,10 +273,10 @@ const hasCompacted = (metrics: string): boolean =>
  * history, which etcd does after its start.
  */
 const fitQuota = Effect.fnUntraced(function* (access: Access, url: string, isCompacting: boolean) {
-  const measure = Effect.map(askReplica(access, `${url}/metrics`), (response) => {
-    const size = gaugeOf(response?.body ?? "", "etcd_mvcc_db_total_size_in_bytes")
+  const measure = Effect.map(metricsAt(access, url), (metrics) => {
+    const size = gaugeOf(metrics, "etcd_mvcc_db_total_size_in_bytes")
     // A negative quota means no limit.
-    const quota = gaugeOf(response?.body ?? "", "etcd_server_quota_backend_bytes")
+    const quota = gaugeOf(metrics, "etcd_server_quota_backend_bytes")
     return { quota, share: size / quota, size }
   })
   if ((yield* measure).share >= defragmentAtShare) {
