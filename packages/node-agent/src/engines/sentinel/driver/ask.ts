@@ -1,16 +1,14 @@
 /** The questions to one server, and to one Sentinel. */
 import { Effect } from "effect"
 
-import { askConfig } from "../../valkey/driver/askConfig.ts"
-import { askUsers } from "../../valkey/driver/askUsers.ts"
+import { askRefusals, askSetup, type IfGranted, noteRefusals } from "../../valkey/driver/askStatus.ts"
 import type { ServerStatus } from "../../valkey/driver/ClusterSurvey.ts"
-import { hasRefused, readRefusals, sentinelClient, voteCommand } from "../../valkey/driver/core/aclLog.ts"
-import { readEquipment } from "../../valkey/driver/core/equipment.ts"
-import { failoverSettings, healthSettings, readHealthSettings } from "../../valkey/driver/core/healthSettings.ts"
+import { readRefusals, sentinelClient, voteCommand } from "../../valkey/driver/core/aclLog.ts"
+import { failoverSettings, healthSettings } from "../../valkey/driver/core/healthSettings.ts"
 import { leanAnswer } from "../../valkey/driver/core/infoFields.ts"
 import { fieldsOf, formatAddress, listOf, readFields, readInfo, textOf } from "../../valkey/driver/core/replies.ts"
 import { readServerInfo } from "../../valkey/driver/core/serverInfo.ts"
-import type { Send, ValkeyCommandFailed } from "../../valkey/driver/ValkeyClient.ts"
+import type { Send } from "../../valkey/driver/ValkeyClient.ts"
 import { helloChannel } from "./connections.ts"
 import { toPromote, unknownCommandIn } from "./core/permissions.ts"
 import type { Instance, SentinelStatus, Watch } from "./Survey.ts"
@@ -20,7 +18,7 @@ import type { Instance, SentinelStatus, Watch } from "./Survey.ts"
  * may do.
  */
 export const askServer = Effect.fnUntraced(function* (send: Send, address: string, isThorough: boolean) {
-  const { denied, ifGranted, renamed } = noteRefusals(send, address)
+  const { denied, ifGranted, refused } = noteRefusals(send, address)
   const [info, settings] = yield* Effect.all(
     [
       Effect.map(send(address, "INFO", "all"), textOf),
@@ -31,17 +29,16 @@ export const askServer = Effect.fnUntraced(function* (send: Send, address: strin
   const fields = readFields(info)
   const listeners = isThorough ? yield* countListeners(send, address, { fields }) : undefined
   const sentinelUser = isThorough && listeners !== 0 ? yield* askAboutPromotion(ifGranted) : undefined
-  const aclLog = isThorough && hasRefused(info) ? yield* ifGranted("ACL LOG", "128") : undefined
+  const refusals = yield* askRefusals(ifGranted, info, isThorough)
+  const setup = yield* askSetup(ifGranted, info, settings, isThorough)
+  const renamed = new Set(refused.flatMap(({ detail }) => unknownCommandIn(detail) ?? []))
   return leanAnswer<ServerStatus>({
     summary: readServerInfo(info),
     fields,
-    settings: settings === undefined ? undefined : readHealthSettings(settings),
-    ...(isThorough && (yield* askUsers(ifGranted, settings))),
-    ...(isThorough && settings !== undefined && (yield* askConfig(ifGranted))),
-    modules: [...readEquipment(info).modules.keys()],
-    denied,
+    ...setup,
+    denied: denied(),
     ...(renamed.size > 0 && { renamed: [...renamed] }),
-    ...(aclLog !== undefined && { refusals: readRefusals(aclLog) }),
+    ...refusals,
     ...(listeners !== undefined && { listeners }),
     ...(sentinelUser && { sentinelUser })
   })
@@ -49,23 +46,8 @@ export const askServer = Effect.fnUntraced(function* (send: Send, address: strin
 
 const ownSettings = ["replica-priority", "replica-read-only"]
 
-/** `ifGranted` gives undefined for a command that the server refuses, and notes why. */
-const noteRefusals = (send: Send, address: string) => {
-  const denied: Array<string> = []
-  const renamed = new Set<string>()
-  const note = ({ command, detail }: ValkeyCommandFailed) => {
-    if (detail.startsWith("NOPERM")) denied.push(command)
-    const name = unknownCommandIn(detail)
-    if (name !== undefined) renamed.add(name)
-    return Effect.undefined
-  }
-  const ifGranted = (command: string, ...words: ReadonlyArray<string>) =>
-    Effect.catchIf(send(address, command, ...words), ({ isRefusal }) => isRefusal, note)
-  return { denied, ifGranted, renamed }
-}
-
 /** Finds the Sentinels' user, and tries the commands of a promotion for that user without running them. */
-const askAboutPromotion = Effect.fnUntraced(function* (ifGranted: ReturnType<typeof noteRefusals>["ifGranted"]) {
+const askAboutPromotion = Effect.fnUntraced(function* (ifGranted: IfGranted) {
   const listeners = textOf(yield* ifGranted("CLIENT LIST", "TYPE", "pubsub"))
   const name = / name=sentinel-.* user=(\S+)/.exec(listeners)?.[1]
   const verdicts = yield* Effect.forEach(
@@ -110,7 +92,7 @@ const askAboutPeers = Effect.fnUntraced(function* (send: Send, address: string) 
   return {
     ...(users.flat().length > 0 && { peerUsers: users.flat() }),
     ...(aclLog !== undefined && { refusals: readRefusals(aclLog, true) }),
-    denied
+    denied: denied()
   }
 })
 

@@ -3,15 +3,12 @@ import { monotonicMillis } from "@coterie/membership"
 import { refuseUnknown } from "@coterie/membership/internal/options"
 import { Duration, Effect } from "effect"
 
-import { askConfig } from "./askConfig.ts"
-import { askUsers } from "./askUsers.ts"
+import { askRefusals, askSetup, noteRefusals } from "./askStatus.ts"
 import type { ClusterSurvey, Follower, ServerAnswer, SurveyedServer } from "./ClusterSurvey.ts"
-import { hasRefused, readRefusals } from "./core/aclLog.ts"
 import { linkAgeField } from "./core/clientList.ts"
 import { ownNode } from "./core/clusterNodes.ts"
-import { readEquipment } from "./core/equipment.ts"
 import { waitsBetweenElections } from "./core/facts/promotion.ts"
-import { failoverSettings, healthSettings, readHealthSettings } from "./core/healthSettings.ts"
+import { failoverSettings, healthSettings } from "./core/healthSettings.ts"
 import { fieldsOf, listOf, readFields, textOf } from "./core/replies.ts"
 import { secondAddressesIn, withSecondAnswer } from "./core/secondAddress.ts"
 import { readServerInfo } from "./core/serverInfo.ts"
@@ -121,13 +118,7 @@ const lacksLinkAge = (info: string): boolean => {
 
 /** `id` stands in while the server cannot tell its own. */
 const askHealth = Effect.fnUntraced(function* (send: Send, address: string, id: string, countsKeys: boolean) {
-  const denied: Array<string> = []
-  const ifGranted = (command: string, ...words: ReadonlyArray<string>) =>
-    Effect.catchIf(
-      send(address, command, ...words),
-      ({ isRefusal }) => isRefusal,
-      ({ detail }) => Effect.sync(() => void (detail.startsWith("NOPERM") && denied.push(command)))
-    )
+  const { denied, ifGranted } = noteRefusals(send, address)
   const [{ info, ...view }, clusterInfo, settings] = yield* Effect.all(
     [
       askServer(send, address, "default", "commandstats").pipe(
@@ -158,23 +149,11 @@ const askHealth = Effect.fnUntraced(function* (send: Send, address: string, id: 
   return {
     ...view,
     ...(stats !== undefined && { hiddenKeys: Math.max(0, Math.min(before, after) - served) }),
-    ...(countsKeys && (yield* askUsers(ifGranted, settings))),
-    ...(countsKeys && settings !== undefined && (yield* askConfig(ifGranted))),
+    ...(yield* askSetup(ifGranted, info, settings, countsKeys)),
     ...(yield* askRefusals(ifGranted, info, countsKeys)),
     linksFrom: links.filter((link) => link.get("direction") === "from").map((link) => textOf(link.get("node"))),
     summary,
     fields: { ...readFields(`${info}\n${textOf(clusterInfo)}`), ...linkAgeField(textOf(link)) },
-    settings: settings === undefined ? undefined : readHealthSettings(settings),
-    modules: [...readEquipment(info).modules.keys()],
-    denied
+    denied: denied()
   } satisfies ServerAnswer
 })
-
-const askRefusals = <E>(
-  ifGranted: (command: string, count: string) => Effect.Effect<unknown, E>,
-  info: string,
-  isThorough: boolean
-) =>
-  Effect.map(isThorough && hasRefused(info) ? ifGranted("ACL LOG", "128") : Effect.undefined, (log) =>
-    log === undefined ? {} : { refusals: readRefusals(log) }
-  )

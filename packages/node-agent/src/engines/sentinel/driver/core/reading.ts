@@ -2,15 +2,13 @@
 import type { EngineMember, EngineReading, ReplicaCopy, ReplicaGroup } from "@coterie/election"
 import { applyRules, shellWord } from "@coterie/election/rules"
 
-import { settingsOf } from "../../../valkey/driver/core/allSettings.ts"
 import { gapMillis } from "../../../valkey/driver/core/clusterReading.ts"
 import { keyCountsOf } from "../../../valkey/driver/core/facts/keyCounts.ts"
-import { mayLackKeys } from "../../../valkey/driver/core/facts/keyGaps.ts"
-import { cannotWrite, replicasNeededBy, volatilityOf } from "../../../valkey/driver/core/facts/limits.ts"
+import { cannotWrite, volatilityOf } from "../../../valkey/driver/core/facts/limits.ts"
 import { memoryUnfitness } from "../../../valkey/driver/core/facts/promotion.ts"
 import { offsetOf, replicaState } from "../../../valkey/driver/core/facts/replication.ts"
-import { answers, fieldOf, moment, refusalOf, silenceOf } from "../../../valkey/driver/core/facts/serverFacts.ts"
-import { hasCountedFailures } from "../../../valkey/driver/core/rules/peerFailures.ts"
+import { answers, fieldOf, refusalOf, silenceOf } from "../../../valkey/driver/core/facts/serverFacts.ts"
+import { copiesMinOf, leaveDoubt, memberFieldsOf } from "../../../valkey/driver/core/serverReading.ts"
 import { serverCommand } from "../../../valkey/driver/core/valkeyCommands.ts"
 import type { SentinelInspection, Survey } from "../Survey.ts"
 import {
@@ -51,19 +49,7 @@ export const sentinelReading = (inspection: SentinelInspection): EngineReading =
   }
 }
 
-const lags = (group: Group) =>
-  answers(group.primary) && group.replicas.filter(answers).some((replica) => replicaState(group, replica) !== "current")
-
-/** Whether the survey shows a state that is normal for a moment, so that a second one must tell whether it lasts. */
-export const isInDoubt = (survey: Survey): boolean => {
-  const facts = readFacts(survey)
-  return (
-    facts.shards.some(lags) ||
-    facts.shards.some(mayLackKeys) ||
-    facts.servers.some(hasCountedFailures) ||
-    applyRules(sentinelRules, facts).some(({ problemAfterMillis }) => problemAfterMillis === moment)
-  )
-}
+export const isInDoubt = (survey: Survey): boolean => leaveDoubt(readFacts(survey), sentinelRules)
 
 const serverMember = (facts: SentinelFacts, server: WatchedServer): EngineMember => {
   const { address, aliases, answer } = server
@@ -72,14 +58,7 @@ const serverMember = (facts: SentinelFacts, server: WatchedServer): EngineMember
     name: address,
     address,
     aliases,
-    ...(answer && {
-      ...roleOf(facts, server),
-      zone: answer.summary.zone,
-      version: answer.summary.version,
-      runId: fieldOf(answer, "run_id"),
-      ...settingsOf(answer),
-      storage: { usedBytes: answer.summary.usedBytes, limitBytes: answer.summary.maxBytes }
-    }),
+    ...(answer && { ...roleOf(facts, server), zone: answer.summary.zone, ...memberFieldsOf(answer) }),
     ...(silence && { silence, ...aboutUnreachable(facts, server) }),
     ...(silence?.cause === "login" &&
       hasOnlySentinelsLogin(facts) && {
@@ -170,7 +149,6 @@ export const serverState = (facts: SentinelFacts, group: Group, server: WatchedS
 const replicaGroup = (facts: SentinelFacts, group: Group): ReplicaGroup => {
   const { name, primary, views } = group
   const servers = membersOf(group)
-  const needed = Math.max(0, ...servers.filter(answers).map(({ answer }) => replicasNeededBy(answer)))
   const canFailOver = hasQuorum(group)
   const copyOf = (server: WatchedServer): ReplicaCopy => {
     const rank = priorityOf(group, server)
@@ -197,7 +175,7 @@ const replicaGroup = (facts: SentinelFacts, group: Group): ReplicaGroup => {
     leader: primary.name,
     term: views[0]?.epoch,
     copies,
-    ...(needed > 0 && { copiesMin: needed + 1 }),
+    ...copiesMinOf(group),
     ...(isPrimaryLost && outlookOf(group, hasSuccessor))
   }
 }

@@ -3,22 +3,20 @@ import type { EngineMember, EngineReading, MemberSilence, ReplicaCopy, ReplicaGr
 import { applyRules } from "@coterie/election/rules"
 
 import type { ClusterSurvey, Inspection } from "../ClusterSurvey.ts"
-import { settingsOf } from "./allSettings.ts"
 import { mayRunElsewhere } from "./facts/addresses.ts"
 import { isCutOff, isReachedByPeers, isSuspected, lacksVoters } from "./facts/bus.ts"
 import type { ClusterFacts, ClusterServer, ClusterShard } from "./facts/ClusterFacts.ts"
 import { failoverOf } from "./facts/failover.ts"
 import { keyCountsOf } from "./facts/keyCounts.ts"
-import { mayLackKeys } from "./facts/keyGaps.ts"
-import { cannotWrite, replicasNeededBy, volatilityOf } from "./facts/limits.ts"
+import { cannotWrite, volatilityOf } from "./facts/limits.ts"
 import { clusterUnfitness } from "./facts/promotion.ts"
 import { readFacts } from "./facts/readFacts.ts"
 import { linkOf, replicaState } from "./facts/replication.ts"
-import { answers, fieldOf, moment, namesOf, refusalOf, silenceOf } from "./facts/serverFacts.ts"
+import { answers, fieldOf, namesOf, refusalOf, silenceOf } from "./facts/serverFacts.ts"
 import { saysClusterDown } from "./facts/slotOwners.ts"
 import { adviceFor } from "./lostServerAdvice.ts"
 import { clusterRules } from "./rules/allRules.ts"
-import { hasCountedFailures } from "./rules/peerFailures.ts"
+import { copiesMinOf, leaveDoubt, memberFieldsOf } from "./serverReading.ts"
 import { uncheckedIn } from "./unchecked.ts"
 
 /**
@@ -51,20 +49,7 @@ export const clusterReading = (inspection: Inspection): EngineReading => {
   }
 }
 
-/** Whether the survey shows a state that is normal for a moment, so that a second one must tell whether it lasts. */
-export const isInDoubt = (survey: ClusterSurvey): boolean => {
-  const facts = readFacts(survey)
-  return (
-    facts.shards.some(
-      (shard) =>
-        answers(shard.primary) &&
-        shard.replicas.some((replica) => answers(replica) && replicaState(shard, replica) !== "current")
-    ) ||
-    facts.shards.some(mayLackKeys) ||
-    facts.servers.some(hasCountedFailures) ||
-    applyRules(clusterRules, facts).some(({ problemAfterMillis }) => problemAfterMillis === moment)
-  )
-}
+export const isInDoubt = (survey: ClusterSurvey): boolean => leaveDoubt(readFacts(survey), clusterRules)
 
 const memberOf = (facts: ClusterFacts, server: ClusterServer): EngineMember => {
   const { address, answer, id, isOutOfReach, marks, name, replicatesFrom, zone } = server
@@ -75,12 +60,7 @@ const memberOf = (facts: ClusterFacts, server: ClusterServer): EngineMember => {
     aliases: [id, ...(marks?.agents ?? []), ...(foundAt === undefined || foundAt === name ? [] : [foundAt])],
     ...(!id.startsWith(address) && { address: answer === undefined ? address : name }),
     zone: zone ?? marks?.zone,
-    ...(answer && {
-      version: answer.summary.version,
-      runId: fieldOf(answer, "run_id"),
-      ...settingsOf(answer),
-      storage: { usedBytes: answer.summary.usedBytes, limitBytes: answer.summary.maxBytes }
-    }),
+    ...(answer && memberFieldsOf(answer)),
     ...(silence && {
       silence,
       isReachedByPeers: isReachedByPeers(server),
@@ -140,7 +120,6 @@ const replicaCopyState = (
 
 const shardGroup = (facts: ClusterFacts, shard: ClusterShard, earlier: ClusterFacts | undefined): ReplicaGroup => {
   const { name, primary, replicas } = shard
-  const needed = Math.max(0, ...[primary, ...replicas].filter(answers).map(({ answer }) => replicasNeededBy(answer)))
   const isServedByFormer =
     saysClusterDown(primary) &&
     replicas.some(({ answer, node }) => node.slots.length > 0 && fieldOf(answer, "cluster_state") === "ok")
@@ -161,7 +140,7 @@ const shardGroup = (facts: ClusterFacts, shard: ClusterShard, earlier: ClusterFa
     rule: "promotion",
     leader: primary.name,
     copies: [{ ...leading, ...volatilityOf(primary.answer), ...keyCountsOf(primary.answer) }, ...replicas.map(copyOf)],
-    ...(needed > 0 && { copiesMin: needed + 1 }),
+    ...copiesMinOf(shard),
     ...(failover?.isUnderWay === true && { isFailingOver: true, failOverMillis: failover.longestMillis })
   }
 }
