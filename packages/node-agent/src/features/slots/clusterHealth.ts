@@ -8,6 +8,7 @@ import { Duration, Effect, Metric } from "effect"
 import { sentencesOf } from "../../core/sentencesOf.ts"
 import { EngineHealth, type EngineReader, type EngineReport } from "../../engines/EngineHealth.ts"
 import { makeHostResolver } from "../../engines/resolveHosts.ts"
+import { slotCount } from "../../engines/valkey/driver/core/slots.ts"
 import { clusterReading } from "../../engines/valkey/driver/valkey.ts"
 import {
   clusterTable,
@@ -88,8 +89,6 @@ export const slotFindings = Effect.fnUntraced(function* (survey: "survey" | "rec
   const blockedMoves = isReported ? undefined : blocked?.sentence
   return { findings: applyRules(slotRules, { blockedMoves, waits, largeKeySlots, lostPins: pins }) }
 })
-
-const slotCount = 16_384
 
 const clusterUp = Metric.gauge("slots_cluster_up", {
   description: "1 while this agent can read the Valkey Cluster"

@@ -3,7 +3,7 @@ import { fewOf } from "@coterie/election/rules"
 import { Schema } from "effect"
 
 import { shortBytes } from "../../core/shortBytes.ts"
-import { rowsOf, type ShardRow } from "../../engines/valkey/health/core/clusterTable.ts"
+import { isDown, rowsOf, type ShardRow } from "../../engines/valkey/health/core/clusterTable.ts"
 import { statusField } from "../../runtime/status/StatusField.ts"
 
 const ValkeySummary = Schema.Struct({
@@ -42,7 +42,7 @@ export const valkeySummary = (table: ReadonlyArray<ShardRow>): typeof ValkeySumm
   return {
     primaries: primaries.length,
     replicas: servers.length - primaries.length,
-    down: servers.filter(({ failure }) => failure?.isRefusal === false).length,
+    down: servers.filter(isDown).length,
     slots: table.reduce((sum, { slots }) => sum + slots, 0),
     usedBytes: primaries.reduce((sum, { info }) => sum + (info?.usedBytes ?? 0), 0),
     zones: [...new Set(servers.flatMap(({ zone }) => zone ?? []))].toSorted()

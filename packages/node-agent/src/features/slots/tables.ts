@@ -1,10 +1,11 @@
 /** The slots and servers of a Valkey Cluster as tables for `coterie sql`. */
 import { Schema } from "effect"
 
+import { slotCount } from "../../engines/valkey/driver/core/slots.ts"
 import type { ValkeyShardReport } from "../../engines/valkey/report/responses.ts"
 import { askForRows } from "../../tables/askForRows.ts"
 import { defineTable, type FeatureTables } from "../../tables/Table.ts"
-import { keySlot, slotCount } from "./core/keySlot.ts"
+import { keySlot } from "./core/keySlot.ts"
 import { ValkeyStoreApi, ValkeyStoreReport } from "./engineApi.ts"
 
 const fromShards = <Row>(rowsOf: (shards: ReadonlyArray<ValkeyShardReport>) => ReadonlyArray<Row>) => ({

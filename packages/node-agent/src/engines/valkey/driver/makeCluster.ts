@@ -1,5 +1,5 @@
-import { monotonicMillis } from "@coterie/membership"
 /** What the ports of a cluster share: connections, the way to see the whole cluster, and its events. */
+import { monotonicMillis } from "@coterie/membership"
 import { checkOptions } from "@coterie/membership/internal/options"
 import type { PlannedMove } from "@coterie/rebalancer/internal/MigrationDispatcher"
 import { Effect, PubSub, type Scope, Stream } from "effect"

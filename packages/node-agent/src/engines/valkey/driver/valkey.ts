@@ -18,11 +18,15 @@ import { MigrationDispatcher } from "@coterie/rebalancer/internal/MigrationDispa
 import { Placement } from "@coterie/rebalancer/internal/Placement"
 import { Context, Effect, Layer, Semaphore } from "effect"
 
+import { ownNode } from "./core/clusterNodes.ts"
+import { listOf, readInfo, textOf } from "./core/replies.ts"
+import { readServerInfo } from "./core/serverInfo.ts"
 import { type Cluster, makeCluster } from "./makeCluster.ts"
 import { makeDispatcher } from "./makeDispatcher.ts"
 import { makeFailover } from "./makeFailover.ts"
 import { makePlacement } from "./makePlacement.ts"
 import { makeSurvey } from "./makeSurvey.ts"
+import { askNodeList } from "./readCluster.ts"
 import { SlotMover } from "./SlotMover.ts"
 import type { ValkeyClientMissing } from "./ValkeyClient.ts"
 import { ValkeyCluster } from "./ValkeyCluster.ts"
@@ -40,10 +44,6 @@ export {
   type ServerInfo,
   type SurveyedServer
 } from "./ClusterSurvey.ts"
-import { ownNode } from "./core/clusterNodes.ts"
-import { listOf, readInfo, textOf } from "./core/replies.ts"
-import { readServerInfo } from "./core/serverInfo.ts"
-import { askNodeList } from "./readCluster.ts"
 export { clusterReading } from "./core/clusterReading.ts"
 export { howToMakeRoom } from "./core/drainFit.ts"
 export type { ClusterFacts } from "./core/facts/ClusterFacts.ts"

@@ -1,7 +1,5 @@
 /** The slot of a key, as the servers and their clients compute it. */
-
-/** Slots of a cluster: 0 to 16383. */
-export const slotCount = 16_384
+import { slotCount } from "../../../engines/valkey/driver/core/slots.ts"
 
 /**
  * The key's slot, and its hash tag: the text in the first braces, which is hashed instead of the key unless it is

@@ -1,6 +1,7 @@
 /** The findings about the moves and pins of slots. */
 import { rule } from "@coterie/election/rules"
 
+import { formatRange, hasSlot } from "../../../engines/valkey/driver/core/slots.ts"
 import type { Shard } from "../../../engines/valkey/health/core/topology.ts"
 import type { Pin } from "../../drain/core/pins.ts"
 import { shortenSlots } from "../../rebalancer/core/shortenSlots.ts"
@@ -19,8 +20,8 @@ interface SlotFacts {
 
 /** One sentence if a very large key is among these slots. With `slot`, only if that slot is among them. */
 export const largeKeyNotes = (ranges: Ranges, slot?: number): ReadonlyArray<string> => {
-  if (!ranges.some(({ first, last }) => slot === undefined || (first <= slot && slot <= last))) return []
-  const slots = ranges.map(({ first, last }) => (first === last ? `${first}` : `${first}-${last}`)).join(", ")
+  if (slot === undefined ? ranges.length === 0 : !hasSlot(ranges, slot)) return []
+  const slots = ranges.map(formatRange).join(", ")
   return [
     `a very large key is among slots ${shortenSlots(slots)}, so balancing leaves them where they are; find it with --memkeys of the server's client, and split it`
   ]

@@ -3,7 +3,7 @@ import { clientOf } from "./commandLine.ts"
 import type { Equipment } from "./equipment.ts"
 import { hasEnded, type Migration, type Shard } from "./replies.ts"
 import { migrationOf, type ServerVersion } from "./settings.ts"
-import { briefSlots, formatSlots, majorityOwners } from "./slots.ts"
+import { briefSlots, formatSlots, hasSlot, majorityOwners } from "./slots.ts"
 import type { Usage } from "./usage.ts"
 
 /** What one primary says. */
@@ -91,7 +91,7 @@ export const areInShardOf = (
 ): boolean => {
   const agreeing = primaries.filter(({ shards }) => {
     const owned = shards.find(({ nodes }) => nodes.some(({ id }) => id === server))?.slots ?? []
-    return slots.every((slot) => owned.some(({ first, last }) => first <= slot && slot <= last))
+    return slots.every((slot) => hasSlot(owned, slot))
   })
   return 2 * agreeing.length > primaries.length + unreachable.length
 }

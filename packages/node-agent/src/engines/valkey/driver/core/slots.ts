@@ -17,11 +17,14 @@ export const toRanges = (slots: ReadonlyArray<number>): ReadonlyArray<SlotRange>
 export const countSlots = (ranges: ReadonlyArray<SlotRange>): number =>
   ranges.reduce((sum, { first, last }) => sum + last - first + 1, 0)
 
+export const hasSlot = (ranges: ReadonlyArray<SlotRange>, slot: number): boolean =>
+  ranges.some(({ first, last }) => first <= slot && slot <= last)
+
+/** Such as `0-99`, or `105`. */
+export const formatRange = ({ first, last }: SlotRange): string => (first === last ? `${first}` : `${first}-${last}`)
+
 /** Formats slots as ranges, such as `0-99, 105`. */
-export const formatSlots = (slots: ReadonlyArray<number>): string =>
-  toRanges(slots)
-    .map(({ first, last }) => (first === last ? String(first) : `${first}-${last}`))
-    .join(", ")
+export const formatSlots = (slots: ReadonlyArray<number>): string => toRanges(slots).map(formatRange).join(", ")
 
 /** The same, cut after the first ranges: `16 slots (1, 3, 5, 7, 9, ...)`. */
 export const briefSlots = (slots: ReadonlyArray<number>): string => {

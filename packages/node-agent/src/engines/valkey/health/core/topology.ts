@@ -1,22 +1,9 @@
+import { hasSlot } from "../../driver/core/slots.ts"
 /** A Valkey Cluster and its agents, as the rules about drains, pins and problems see them. */
+import type { ValkeyServer, ValkeyShard } from "../../driver/ValkeyCluster.ts"
 
-/** One server, as the cluster lists it. */
-export interface Server {
-  readonly id: string
-  readonly address: string
-  readonly role: "primary" | "replica"
-  readonly isOnline: boolean
-}
-
-/** A primary with its replicas. */
-export interface Shard {
-  readonly id: string
-  /** The address of its primary; undefined while that has failed. */
-  readonly primary: string | undefined
-  readonly slots: number
-  readonly ranges?: ReadonlyArray<{ readonly first: number; readonly last: number }>
-  readonly servers?: ReadonlyArray<Server>
-}
+export type Server = ValkeyServer
+export type Shard = Omit<ValkeyShard, "replicas">
 
 /** A member of the agents' cluster. */
 export interface AgentMember {
@@ -50,4 +37,4 @@ export const primaryIn = ({ primary, servers = [], slots }: Shard): Server | und
 
 /** The shard that owns a slot. */
 export const ownerOf = (shards: ReadonlyArray<Shard>, slot: number): Shard | undefined =>
-  shards.find(({ ranges = [] }) => ranges.some(({ first, last }) => first <= slot && slot <= last))
+  shards.find(({ ranges = [] }) => hasSlot(ranges, slot))

@@ -3,13 +3,13 @@ import type { EngineMember, EngineReading, ReplicaGroup } from "@coterie/electio
 import { whyMayNotLead } from "@coterie/election/rules"
 
 import { factsBlocking } from "../../../../engines/core/unreadFacts.ts"
+import { answers } from "../../../../engines/valkey/driver/core/facts/serverFacts.ts"
+import { hasSlot } from "../../../../engines/valkey/driver/core/slots.ts"
 import type { ClusterFacts } from "../../../../engines/valkey/driver/valkey.ts"
 
 type Shard = ClusterFacts["shards"][number]
 type Server = ClusterFacts["servers"][number]
 type Answering = ClusterFacts["answering"][number]
-
-const answers = (server: Server): server is Answering => server.answer !== undefined
 
 /** A server, with its host, its zone and its other names. */
 export interface Role extends EngineMember {
@@ -92,7 +92,7 @@ export const findShard = (shards: ReadonlyArray<ShardRoles>, name: string): Shar
   const slot = Number(/^(\d+)(?:[-,][\d,.-]*)?$/.exec(name)?.[1])
   return (
     shards.find(({ primary, replicas }) => [primary, ...replicas].some((role) => isNamed(role, name))) ??
-    shards.find(({ ranges }) => ranges.some(({ first, last }) => first <= slot && slot <= last))
+    shards.find(({ ranges }) => hasSlot(ranges, slot))
   )
 }
 

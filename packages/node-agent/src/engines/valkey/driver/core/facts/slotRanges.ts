@@ -1,6 +1,6 @@
 /** Sets of slots, as ranges. */
 import type { ClusterNode } from "../../ClusterSurvey.ts"
-import { slotCount } from "../slots.ts"
+import { formatRange, slotCount } from "../slots.ts"
 
 /** Ascending ranges; `first` and `last` are included. */
 export type Ranges = ClusterNode["slots"]
@@ -41,10 +41,7 @@ export const rangesBy = <Key>(pieces: Ranges, keyOf: (slot: number) => Key): Rea
 
 /** Such as "0-5460", or "0-99,105,..." for more than two ranges. */
 export const rangesName = (ranges: Ranges): string =>
-  [
-    ...ranges.slice(0, 2).map(({ first, last }) => (first === last ? `${first}` : `${first}-${last}`)),
-    ...(ranges.length > 2 ? ["..."] : [])
-  ].join(",")
+  [...ranges.slice(0, 2).map(formatRange), ...(ranges.length > 2 ? ["..."] : [])].join(",")
 
 /** Such as "slot 7" or "slots 0-99". */
 export const slotsName = (ranges: Ranges): string =>
