@@ -3,7 +3,7 @@ import { Context, type Effect } from "effect"
 
 import type { ClusterUnreachable, Precheck, ValkeyCluster, ValkeyFailover } from "../../engines/valkey/driver/valkey.ts"
 import type { Marks } from "../../engines/valkey/health/core/clusterTable.ts"
-import type { Shard } from "../../engines/valkey/health/core/topology.ts"
+import type { Shard, Topology } from "../../engines/valkey/health/core/topology.ts"
 import type { Balancer, BalanceSettings } from "../rebalancer/Balancer.ts"
 import type { SlotPlans } from "./balance/slotPlans.ts"
 import type { SlotProblems } from "./balance/slotProblems.ts"
@@ -17,6 +17,8 @@ export class Slots extends Context.Service<
   Pick<Balancer, "apply" | "runs"> & {
     readonly settings: () => BalanceSettings
     readonly cluster: ValkeyCluster["Service"]
+    /** The servers and the agents now. */
+    readonly topology: Effect.Effect<Topology, ClusterUnreachable>
     readonly servers: ServerWatch
     readonly failover: ValkeyFailover["Service"]
     readonly plans: SlotPlans

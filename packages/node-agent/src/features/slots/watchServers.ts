@@ -1,32 +1,15 @@
 /** Publishes which server this agent belongs to, and queries all servers on demand. */
-import type { Membership } from "@coterie/membership"
+import { Membership } from "@coterie/membership"
 import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
-import { Context, Duration, Effect, Schedule, type Scope } from "effect"
+import { Context, Duration, Effect, Schedule } from "effect"
 
 import { serverLabel } from "../../core/labels.ts"
 import { type Client, clientFor } from "../../engines/valkey/driver/core/valkeyCommands.ts"
-import {
-  type ClusterUnreachable,
-  inspectCluster,
-  type Inspection,
-  ValkeyServers,
-  ValkeySurvey
-} from "../../engines/valkey/driver/valkey.ts"
+import { inspectCluster, ValkeyServers, ValkeySurvey } from "../../engines/valkey/driver/valkey.ts"
 import { setLabel } from "../../peers/memberLabels.ts"
 
 /** What the servers say about themselves. */
-export interface ServerWatch {
-  /** Begins now, and renews `recentSurvey`. */
-  readonly freshSurvey: Effect.Effect<Inspection, ClusterUnreachable>
-  /** At most 1 s old, plus the time that it took. */
-  readonly survey: Effect.Effect<Inspection, ClusterUnreachable>
-  /** At most 10 s old: every agent watches in the background, and a survey asks every server. */
-  readonly recentSurvey: Effect.Effect<Inspection, ClusterUnreachable>
-  /** What to do when a survey fails. */
-  readonly remedy: string
-  /** The command-line client that fits the servers. */
-  readonly client: Effect.Effect<Client>
-}
+export type ServerWatch = Effect.Success<ReturnType<typeof watchServers>>
 
 /** `coterie status` must answer in time while a server is frozen. */
 const timeout = Duration.seconds(3)
@@ -37,9 +20,10 @@ const identifyInterval = Duration.seconds(2)
 /** Runs until the scope closes. The first of `nodes` is the address of `backend.url`. */
 export const watchServers = Effect.fnUntraced(function* (
   engine: Context.Context<ValkeyServers | ValkeySurvey>,
-  { membership }: { readonly membership: Membership["Service"] },
+
   { nodes: [address = ""], tls }: { readonly nodes: ReadonlyArray<string>; readonly tls?: unknown }
-): Effect.fn.Return<ServerWatch, never, Scope.Scope> {
+) {
+  const membership = yield* Membership
   const servers = Context.get(engine, ValkeyServers)
   yield* setLabel(membership, serverLabel, address.slice(0, 256))
   yield* Effect.flatMap(servers.firstId, (id) => setLabel(membership, serverLabel, id)).pipe(
@@ -70,10 +54,15 @@ export const watchServers = Effect.fnUntraced(function* (
       (client = clientFor(found.servers.find(({ answer }) => answer !== undefined)?.answer?.summary.version))
   })
   return {
+    /** Begins now, and renews `recentSurvey`. */
     freshSurvey,
+    /** At most 1 s old, plus the time that it took. */
     survey,
+    /** At most 10 s old: every agent watches in the background, and a survey asks every server. */
     recentSurvey,
+    /** What to do when a survey fails. */
     remedy: `start the server, or correct backend.url and its credentials${tls === undefined ? "" : "; with TLS, run coterie reload if backend.tls was renewed"}`,
+    /** The command-line client that fits the servers. */
     client: Effect.suspend(() => (client === undefined ? findClient : Effect.succeed(client)))
   }
 })

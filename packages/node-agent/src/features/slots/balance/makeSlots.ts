@@ -16,7 +16,6 @@ import {
   ValkeyFailover,
   ValkeyServers
 } from "../../../engines/valkey/driver/valkey.ts"
-import type { Happening } from "../../../runtime/events/AgentEvent.ts"
 import { EventLog } from "../../../runtime/events/EventLog.ts"
 import { onReload } from "../../../runtime/reload/Reloader.ts"
 import { isWithin } from "../../../runtime/reload/settings.ts"
@@ -60,26 +59,26 @@ export const makeSlots = Effect.fnUntraced(function* (engine: ValkeyEngine, conf
   const plans = yield* makeSlotPlans(cluster, Context.get(parts, ValkeyServers), placement)
   const { apply, runs } = yield* makeSlotRuns({ cluster, mover, placement, plans })
   const problems = yield* makeSlotProblems(mover, settings)
-  yield* Effect.forkScoped(noteMigrations(cluster.events, yield* EventLog))
+  yield* Effect.forkScoped(Stream.runForEach(cluster.events, noteMigration))
 
   // Slots that are migrating have no load to plan with.
   const plan = Effect.flatMap(runs.current, (run) => (run?.state === "running" ? Effect.void : plans.plan))
   yield* startSlotLoop({ gate: Context.get(parts, ElectionGate), mover, placement, problems, plan, settings })
 
-  const drainingWith = Effect.fnUntraced(function* (shard: string, drains: Drains) {
-    const topology = { shards: yield* cluster.shards, members: yield* membership.members }
-    return new Set([...drainingShards(topology, drains), shard])
-  })
+  const topology = Effect.all({ shards: cluster.shards, members: membership.members })
+  const drainingWith = (shard: string, drains: Drains) =>
+    Effect.map(topology, (now) => new Set([...drainingShards(now, drains), shard]))
   return {
     settings: () => SubscriptionRef.getUnsafe(settings),
     cluster,
-    servers: yield* watchServers(parts, { membership }, options),
+    topology,
+    servers: yield* watchServers(parts, options),
     failover,
     plans,
     apply,
     runs,
     problems,
-    waits: yield* makeSlotWaits(mover, cluster),
+    waits: yield* makeSlotWaits(mover, topology),
     marksOf: (shards) =>
       Effect.zipWith(membership.members, overrides.current, (members, decided) =>
         agentMarks({ shards, members }, decided)
@@ -150,42 +149,21 @@ const makeSlotRuns = Effect.fnUntraced(function* ({ cluster, mover, placement, p
   return { apply, runs: { current: runs.current, stop: runs.interrupt } }
 })
 
-/**
- * Slots that moved, or could not, as events of the agent. Records what happens while slots move, until it is
- * interrupted.
- */
-const noteMigrations = (
-  migrations: ValkeyCluster["Service"]["events"],
-  events: EventLog["Service"]
-): Effect.Effect<void> =>
-  Stream.runForEach(migrations, (event) => {
-    const notice = noticeOf(event)
-    if (notice === undefined) return Effect.void
-    if (event._tag !== "MigrationFailed") return events.record(notice)
-    const { count, detail, from, to } = event
-    const fields = { event: "migration.failed", from, to, slots: count, detail }
-    return Effect.andThen(Effect.logWarning("a slot migration failed", fields), events.record(notice))
-  })
-
-/** Undefined for what is not worth an event of its own. */
-const noticeOf = (event: ValkeyEvent): Happening | undefined => {
-  switch (event._tag) {
-    case "MigrationCompleted": {
-      const { count, from, pauseMillis, slots, to, tookMillis } = event
-      return notice(
-        event._tag,
-        `${count} ${count === 1 ? "slot" : "slots"} (${shortenSlots(slots)}) moved from ${from} to ${to} in ${Math.round(tookMillis)} ms; clients waited ${Math.round(pauseMillis)} ms at most`
-      )
-    }
-    case "MigrationFailed":
-      return notice(event._tag, `slots ${shortenSlots(event.slots)} stay on ${event.from} for now: ${event.detail}`)
-    case "MigrationStarted":
-    case "Waiting":
-      return undefined
+/** Records slots that moved, or could not, as an event of the agent. */
+const noteMigration = Effect.fnUntraced(function* (event: ValkeyEvent) {
+  const events = yield* EventLog
+  const record = (reason: string) => events.record({ _tag: "notice", notice: event._tag, reason })
+  if (event._tag === "MigrationCompleted") {
+    const { count, from, pauseMillis, slots, to, tookMillis } = event
+    yield* record(
+      `${count} ${count === 1 ? "slot" : "slots"} (${shortenSlots(slots)}) moved from ${from} to ${to} in ${Math.round(tookMillis)} ms; clients waited ${Math.round(pauseMillis)} ms at most`
+    )
+  } else if (event._tag === "MigrationFailed") {
+    const { count, detail, from, slots, to } = event
+    yield* Effect.logWarning("a slot migration failed", { event: "migration.failed", from, to, slots: count, detail })
+    yield* record(`slots ${shortenSlots(slots)} stay on ${from} for now: ${detail}`)
   }
-}
-
-const notice = (name: string, reason: string): Happening => ({ _tag: "notice", notice: name, reason })
+})
 
 /**
  * The options of the Valkey engine, out of the agent's configuration. Fails with `AgentFailed` when a file cannot be

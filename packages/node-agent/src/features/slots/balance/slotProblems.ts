@@ -13,24 +13,7 @@ import { Overrides } from "../../drain/Overrides.ts"
 import type { SlotsConfig } from "../config.ts"
 import { findUnmetOrder, type UnmetOrder } from "../core/unmetOrders.ts"
 
-export interface SlotProblems {
-  /** The problem of this agent's own moves, or else the leader's; undefined when there is none. */
-  readonly current: Effect.Effect<MoveProblem | undefined>
-  /** The agents' leader's `rebalancer.mode`; this agent's own if no leader says it. */
-  readonly leaderMode: Effect.Effect<"advise" | "act">
-  /** Slots among which this agent's moves or else the leader's have found a very large key. */
-  readonly largeKeySlots: Effect.Effect<typeof SlotRanges.Type>
-  /** Makes this agent and the leader forget what failed, and try again at once. */
-  readonly retry: Effect.Effect<void>
-  /** One element for each `retry`. */
-  readonly retries: Stream.Stream<void>
-  /** Records what keeps the leader from planning; undefined when nothing does. */
-  readonly notePlanning: (problem: string | undefined) => void
-  /** Records a plan that the leader carries out. */
-  readonly notePlan: (snapshot: ClusterSnapshot, plan: Plan) => Effect.Effect<void>
-  /** Looks for open slots until it is interrupted; for the leader. */
-  readonly watch: Effect.Effect<never>
-}
+export type SlotProblems = Effect.Success<ReturnType<typeof makeSlotProblems>>
 
 const problemCall = PeerCall.make({
   name: "slots.problem",
@@ -77,25 +60,33 @@ export const makeSlotProblems = Effect.fnUntraced(function* (
   // The operator may have raised the limit at which moves failed.
   yield* Effect.forkScoped(Stream.runForEach(Stream.drop(SubscriptionRef.changes(settings), 1), () => retryHere))
   return {
+    /** The problem of this agent's own moves, or else the leader's; undefined when there is none. */
     current: Effect.gen(function* () {
       return (yield* own) ?? (yield* leadersProblem()) ?? undefined
     }),
+    /** The agents' leader's `rebalancer.mode`; this agent's own if no leader says it. */
     leaderMode: Effect.zipWith(Effect.suspend(leadersMode), mode, (leaders, ours) => leaders ?? ours),
+    /** Slots among which this agent's moves or else the leader's have found a very large key. */
     largeKeySlots: Effect.flatMap(ownLargeKeys, (ours) =>
       ours.length > 0 ? Effect.succeed(ours) : Effect.map(leadersLargeKeys(), (leaders) => leaders ?? [])
     ),
+    /** Makes this agent and the leader forget what failed, and try again at once. */
     retry: Effect.gen(function* () {
       yield* retryHere
       if (election !== undefined && !(yield* election.isLeader)) yield* retryAtLeader()
     }),
+    /** One element for each `retry`. */
     retries: Stream.fromPubSub(retried),
-    notePlanning: (problem) => void (found.planning = problem),
-    notePlan: Effect.fnUntraced(function* (snapshot, plan) {
+    /** Records what keeps the leader from planning; undefined when nothing does. */
+    notePlanning: (problem: string | undefined): void => void (found.planning = problem),
+    /** Records a plan that the leader carries out. */
+    notePlan: Effect.fnUntraced(function* (snapshot: ClusterSnapshot, plan: Plan) {
       const unmet = findUnmetOrder(snapshot, plan)
       // The first sentence stays, because its figures would differ each time.
       found.unmetOrder = unmet && (found.unmetOrder ?? (yield* explainUnmet(mover, unmet)))
       if (plan.moves.length === 0 && (snapshot.pending ?? []).length === 0) yield* mover.forgetFailures
     }),
+    /** Looks for open slots until it is interrupted; for the leader. */
     watch: mover.openSlots.pipe(
       Effect.orElseSucceed(() => undefined),
       Effect.map((problem) => void (found.openSlots = problem)),
@@ -103,7 +94,7 @@ export const makeSlotProblems = Effect.fnUntraced(function* (
       Effect.andThen(Effect.never),
       Effect.ensuring(Effect.sync(() => void (found.openSlots = found.unmetOrder = undefined)))
     )
-  } satisfies SlotProblems
+  }
 })
 
 const explainUnmet = (mover: SlotMover["Service"], unmet: UnmetOrder): Effect.Effect<string> =>

@@ -3,11 +3,12 @@
  * `status`.
  */
 import { onAnyLeader } from "@coterie/election/internal/preferWorkers"
-import { Membership, PeerCall } from "@coterie/membership"
+import { PeerCall } from "@coterie/membership"
 import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
 import { Effect, Schedule, Schema } from "effect"
 
-import type { SlotMover, ValkeyCluster } from "../../../engines/valkey/driver/valkey.ts"
+import type { ClusterUnreachable, SlotMover } from "../../../engines/valkey/driver/valkey.ts"
+import type { Topology } from "../../../engines/valkey/health/core/topology.ts"
 import { UnreadList } from "../../../peers/UnreadList.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
 import { shareFromLeader } from "../../../runtime/election/shareFromLeader.ts"
@@ -27,21 +28,17 @@ const waitsCall = PeerCall.make({
   reply: Schema.Struct({ waits: Schema.Array(SentWait), problems: UnreadList, notes: UnreadList })
 })
 
-export interface SlotWaits {
-  readonly fresh: Effect.Effect<ReadonlyArray<Wait>>
-  /** As the agents' leader saw them a few seconds ago. */
-  readonly recent: Effect.Effect<ReadonlyArray<Wait>>
-}
+/** `recent` are the waits as the agents' leader saw them a few seconds ago. */
+export type SlotWaits = Effect.Success<ReturnType<typeof makeSlotWaits>>
 
 /** Answers the other agents until the scope closes. */
 export const makeSlotWaits = Effect.fnUntraced(function* (
   { readiness }: SlotMover["Service"],
-  cluster: ValkeyCluster["Service"]
+  readTopology: Effect.Effect<Topology, ClusterUnreachable>
 ) {
-  const membership = yield* Membership
   const overrides = yield* Overrides
   const fresh = Effect.gen(function* () {
-    const topology = { shards: yield* cluster.shards, members: yield* membership.members }
+    const topology = yield* readTopology
     return waitsIn(yield* readiness, topology.shards, drainingShards(topology, yield* overrides.current))
   }).pipe(Effect.orElseSucceed(() => []))
 
@@ -58,5 +55,6 @@ export const makeSlotWaits = Effect.fnUntraced(function* (
   const ofLeader = yield* shareFromLeader(waitsCall, () => Effect.succeed({ waits: latest, problems: [], notes: [] }))
   const asked = Effect.map(Effect.suspend(ofLeader), (reply) => reply?.waits ?? latest)
   // The status asks every second, and each call to a slow leader counts against its circuit breaker.
-  return { fresh, recent: (yield* makeSteadyCache(asked, watchInterval)).get } satisfies SlotWaits
+  const { get: recent } = yield* makeSteadyCache(asked, watchInterval)
+  return { fresh, recent }
 })

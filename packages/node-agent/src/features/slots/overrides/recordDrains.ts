@@ -1,5 +1,4 @@
 /** Keeps the servers that each drain covers up to date among the overrides; `core/shardDrains.ts` says why. */
-import { Membership } from "@coterie/membership"
 import { Effect, Schedule, Stream } from "effect"
 
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
@@ -15,10 +14,7 @@ const updateRecords = Effect.gen(function* () {
   const isLeader = yield* (yield* AgentElection).election?.isLeader ?? Effect.succeed(false)
   if (decisions === undefined || open.length === 0 || !isLeader) return open.length > 0
   const update = Effect.gen(function* () {
-    const topology = {
-      shards: yield* (yield* Slots).cluster.shards,
-      members: yield* (yield* Membership).members
-    }
+    const topology = yield* (yield* Slots).topology
     const drains = yield* current
     for (const node of open) {
       const servers = updatedServers(topology, drains, node)

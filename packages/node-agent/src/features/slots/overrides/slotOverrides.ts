@@ -1,6 +1,5 @@
 /** Drains and pins, as far as they concern the slots of a Valkey Cluster. */
 import { fewOf } from "@coterie/election/rules"
-import { Membership } from "@coterie/membership"
 import type { Decided } from "@coterie/rebalancer"
 import { Effect } from "effect"
 
@@ -19,13 +18,9 @@ import { pinTarget } from "../core/slotPins.ts"
 import { Slots } from "../Slots.ts"
 
 /** The servers and the agents now. Fails with `EngineUnavailable`. */
-const currentTopology = Effect.gen(function* () {
-  const shards = yield* Effect.mapError(
-    (yield* Slots).cluster.shards,
-    ({ message }) => new EngineUnavailable({ detail: message })
-  )
-  return { shards, members: yield* (yield* Membership).members }
-})
+const currentTopology = Slots.use(({ topology }) =>
+  Effect.mapError(topology, ({ message }) => new EngineUnavailable({ detail: message }))
+)
 
 /** Whether the name is the address of a server. Fails with `NotThere` if no server answers. */
 export const isServer = (name: string) =>

@@ -43,14 +43,7 @@ export const slotWorkloads = Effect.fnUntraced(function* (
 })
 
 /** What keeps drained slots where they are: for good, or for now. */
-const hindrance = Effect.fnUntraced(function* ({
-  problems,
-  settings
-}: Slots["Service"]): Effect.fn.Return<
-  Pick<Workload, "stays" | "waitsFor">,
-  never,
-  AgentElection | Membership | Overrides
-> {
+const hindrance = Effect.fnUntraced(function* ({ problems, settings }: Slots["Service"]) {
   const { decisions } = yield* Overrides
   const { election } = yield* AgentElection
   const membership = yield* Membership
