@@ -4,15 +4,12 @@ import { Membership } from "@coterie/membership"
 import { Effect, Predicate, Redacted } from "effect"
 
 import type { RuntimeConfig } from "../../config/runtimeConfig.ts"
-import { voterIds } from "../../peers/agents/core/ownList.ts"
 import { livingAgents } from "../../peers/gather.ts"
 import { PeerNetwork } from "../../peers/PeerNetwork.ts"
 import { changesMembers, hasLeft, intentsOf, type Operation, serversOf } from "../drain/intents/Operation.ts"
+import { listedVoters } from "./changeList.ts"
 import { agentEdits, type AgentsFacts } from "./core/agentsOutlook.ts"
 import { joinOf } from "./newAgent.ts"
-
-/** The agents' voters; empty where the election has none. */
-export const listedVoters = PeerNetwork.useSync(({ agents }) => voterIds(agents.current().list))
 
 /**
  * The facts about an operation among all stored ones. `answering` are the agents that have just answered, if they were

@@ -2,10 +2,9 @@
  * The agent that leads changes the list of agents: for the operations, and for agents that ask. The rules are in
  * `@coterie/election/internal/core/voterList`.
  */
-import { LeaderLease } from "@coterie/election"
 import { Membership } from "@coterie/membership"
 import { heartbeatPeersMax, votersMax } from "@coterie/membership/internal/core/clusterLimits"
-import { Effect, Option, Stream } from "effect"
+import { Effect, Stream } from "effect"
 
 import { type PartReport, pending } from "../../engines/MemberRemover.ts"
 import { Health } from "../../Health.ts"
@@ -16,7 +15,11 @@ import { AgentElection } from "../../runtime/election/AgentElection.ts"
 import { EventLog } from "../../runtime/events/EventLog.ts"
 import { hasLeft, isUnderWay, type Operation } from "../drain/intents/Operation.ts"
 import { keepsMajorities, type ListChanges, nextList } from "./core/nextList.ts"
+import { ownLease } from "./makeFence.ts"
 import type { OperationStore } from "./OperationStore.ts"
+
+/** The agents' voters; empty where the election has none. */
+export const listedVoters = PeerNetwork.useSync(({ agents }) => voterIds(agents.current().list))
 
 export const livingMembers = Membership.use(({ members }) =>
   Effect.map(members, (all) => all.filter(({ state }) => state === "alive" || state === "suspect").map(({ id }) => id))
@@ -50,14 +53,12 @@ export const listNews = (all: () => ReadonlyArray<Operation>) =>
     })
   )
 
-const wonUnder = Effect.map(Effect.serviceOption(LeaderLease), (lease) => Option.getOrUndefined(lease)?.voters?.version)
-
 const areNotesWritten = Effect.gen(function* () {
   // A feature that has not started yet may have notes too.
   if ((yield* (yield* Health).startup) !== undefined) return false
   const { namedNotes } = yield* AgentElection
-  const lease = yield* Effect.serviceOption(LeaderLease)
-  return Option.isNone(lease) || namedNotes?.areOpenIn(lease.value.term) !== false
+  const lease = yield* ownLease
+  return lease === undefined || namedNotes?.areOpenIn(lease.term) !== false
 })
 
 /**
@@ -85,7 +86,7 @@ export const changeList = Effect.fnUntraced(function* <R>(
   const stored = yield* store.agents.read
   if (stored !== null && stored.version > own.version) return yield* Effect.as(exchange.announce(stored), true)
   // The next list needs a term that was won under this one.
-  if (own.list.voters.length > 0 && (yield* wonUnder) !== own.list.version) return true
+  if (own.list.voters.length > 0 && (yield* ownLease)?.voters?.version !== own.list.version) return true
   const changes = yield* wanted
   const next = changes && nextList(own, changes)
   if (next === undefined || next.peers.length > heartbeatPeersMax || !(yield* canChangeList)) return false
@@ -147,7 +148,7 @@ const wantedChanges = Effect.fnUntraced(function* (all: ReadonlyArray<Operation>
  */
 export const listSteps = Effect.fnUntraced(function* (operation: Operation) {
   const { agents, node, replacement } = operation
-  const voters = voterIds((yield* PeerNetwork).agents.current().list)
+  const voters = yield* listedVoters
   if (agents === undefined || replacement?.name === node) return []
   const appointee = yield* appointeeOf(operation)
   const leave = voters.includes(node) ? [`take ${node} out of the agents' voters`] : []
@@ -164,7 +165,7 @@ const appointeeOf = Effect.fnUntraced(function* ({ agents, consent, replacement 
   if (agents?.appoints !== true || replacement === undefined) return undefined
   const { name } = replacement
   const isWaived = consent.allowsFewer === true && !(yield* livingMembers).includes(name)
-  const votes = voterIds((yield* PeerNetwork).agents.current().list).includes(name)
+  const votes = (yield* listedVoters).includes(name)
   return isWaived || votes ? undefined : name
 })
 

@@ -1,9 +1,8 @@
 /** The agent that leads carries the operations out. Whichever agent leads next goes on from the stored intent. */
-import { type Election, LeaderLease } from "@coterie/election"
+import type { Election, Finding } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
-import { Effect, Latch, Option, Semaphore, Stream } from "effect"
+import { Effect, Latch, Semaphore, Stream } from "effect"
 
-import type { PartReport } from "../../engines/MemberRemover.ts"
 import type { AgentList } from "../../peers/agents/core/ownList.ts"
 import { PeerNetwork } from "../../peers/PeerNetwork.ts"
 import { changesMembers, hasLeft, isUnderWay, type Operation } from "../drain/intents/Operation.ts"
@@ -12,25 +11,19 @@ import { advance, record } from "./advance.ts"
 import { agentsFacts, followUpsOf } from "./agentsFacts.ts"
 import { listNews, stepInList } from "./changeList.ts"
 import { blankProgress } from "./checkOperation.ts"
-import { track, type Tracking, untracked } from "./core/tracking.ts"
+import { track, untracked } from "./core/tracking.ts"
+import { ownLease } from "./makeFence.ts"
 import { joinOf } from "./newAgent.ts"
-import { shareOperationStatus, statusOf } from "./operationStatus.ts"
+import { type Latest, shareOperationStatus, statusOf } from "./operationStatus.ts"
 import type { OperationStore } from "./OperationStore.ts"
 import type { Progress } from "./responses.ts"
-import { renewDrains, type Returned, watchDecommissioned } from "./returnedNodes.ts"
+import { renewDrains, watchDecommissioned } from "./returnedNodes.ts"
 import type { VoteMover } from "./votes/moveVotes.ts"
 
 /** Time between two checks for decommissioned nodes that are back. */
 const watchMillis = 10_000
 /** Pause after a change of the list of agents. Among voters, a new term ends it. */
 const relistMillis = 300
-
-/** The latest step of an operation. */
-interface Latest {
-  readonly node: string
-  readonly tracking: Tracking
-  readonly report: PartReport | undefined
-}
 
 /** `loop` runs while this agent leads. Orders run through `between`, so that none overlaps a step. */
 export const makeCoordinator = Effect.fnUntraced(function* (
@@ -43,7 +36,7 @@ export const makeCoordinator = Effect.fnUntraced(function* (
   const lock = yield* Semaphore.make(1)
   const ordered = Latch.makeUnsafe()
   let latest: Latest | undefined
-  let returned: Returned = []
+  let returned: ReadonlyArray<Finding> = []
   let stored: ReadonlyArray<Operation> = []
   // An undrain of a decommissioned node is taken back at once.
   const news = listNews(() => stored).pipe(Stream.merge((yield* Overrides).changes))
@@ -71,8 +64,8 @@ export const makeCoordinator = Effect.fnUntraced(function* (
     return Math.min(all.some(hasLeft) ? watchMillis : Infinity, votes.pollMillis())
   })
   // Each change of the list of agents begins a term, under the same leader.
-  const forgetAfterGap = Effect.map(Effect.serviceOption(LeaderLease), (lease) => {
-    if (Option.getOrUndefined(lease)?.continues !== undefined) return
+  const forgetAfterGap = Effect.map(ownLease, (lease) => {
+    if (lease?.continues !== undefined) return
     latest = undefined
     votes.forget()
   })

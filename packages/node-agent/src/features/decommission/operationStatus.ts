@@ -88,10 +88,17 @@ export const shareOperationStatus = Effect.gen(function* () {
   })
 })
 
+/** The latest step of an operation. */
+export interface Latest {
+  readonly node: string
+  readonly tracking: Tracking
+  readonly report: PartReport | undefined
+}
+
 /** What the leader publishes. `latest` is the last step that it took. */
 export const statusOf = (
   all: ReadonlyArray<Operation>,
-  latest: { readonly node: string; readonly tracking: Tracking; readonly report: PartReport | undefined } | undefined,
+  latest: Latest | undefined,
   returned: ReadonlyArray<Finding>,
   obstacle: VoteObstacle | undefined
 ): OperationStatus => {

@@ -1,6 +1,7 @@
 /** What `status` says about decommissions and replacements. */
 import { rule, type RuleInfo } from "@coterie/election/rules"
 
+import type { Blocker } from "../../../engines/MemberRemover.ts"
 import { about } from "../../../runtime/status/core/rules.ts"
 import type { VoteObstacle } from "../votes/core/nextVoteStep.ts"
 
@@ -9,7 +10,7 @@ interface Running {
   readonly node: string
   /** The command line that shows it. */
   readonly command: string
-  readonly blockers: ReadonlyArray<{ readonly problem: string; readonly remedy: string }>
+  readonly blockers: ReadonlyArray<Blocker>
   /** The new node that the operator must start. */
   readonly newcomer: string | undefined
 }

@@ -1,10 +1,6 @@
 /** What the leading agent remembers about the operation in progress. It is only for reports: no step depends on it. */
 import { etaMillis, notePace, type Pace } from "../../../core/pace.ts"
-
-interface Blocker {
-  readonly problem: string
-  readonly remedy: string
-}
+import type { Blocker } from "../../../engines/MemberRemover.ts"
 
 /** What one part reported in one step. */
 export interface Step {

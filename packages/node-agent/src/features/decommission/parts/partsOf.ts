@@ -1,10 +1,10 @@
 /** The parts of an operation, in the order in which they run. */
-import { LeaderLease } from "@coterie/election"
-import { Effect, Option } from "effect"
+import { Effect } from "effect"
 
 import { blocked, type Mode, type PartReport } from "../../../engines/MemberRemover.ts"
 import { intentsOf, type Operation } from "../../drain/intents/Operation.ts"
 import { unreadableRemedy } from "../groupDelegates.ts"
+import { ownLease } from "../makeFence.ts"
 import { MemberDrivers } from "../MemberDrivers.ts"
 import { stepInDrain } from "./drainPart.ts"
 import { stepInEngine } from "./enginePart.ts"
@@ -29,7 +29,7 @@ export const partsOf = (operation: Operation, mode: Mode) => {
 }
 
 /** Undefined outside the leader's loop, where steps are only checked. */
-const ownToken = Effect.map(Effect.serviceOption(LeaderLease), (lease) => Option.getOrUndefined(lease)?.token)
+const ownToken = Effect.map(ownLease, (lease) => lease?.token)
 
 const named = (group: string, report: PartReport): PartReport => {
   const { blockers, sent, steps, waitsFor, warnings } = report
