@@ -56,7 +56,7 @@ import { followRoundTrips } from "../scheduler/followRoundTrips.ts"
 import { makePlacer, makePlanner } from "../scheduler/makePlanner.ts"
 import { collectReports, isGone } from "../state/collectReports.ts"
 import type { ClusterState } from "../state/core/ClusterState.ts"
-import { backOff, type ProgressLimits, type Silences } from "../state/core/GroupProgress.ts"
+import { backOff, type ProgressLimits, type UnreachableVoters } from "../state/core/GroupProgress.ts"
 import { groupStatuses } from "../state/core/groupStatus.ts"
 import { withoutDeleted } from "../state/core/tombstones.ts"
 import { nodeStatuses } from "../state/nodeStatuses.ts"
@@ -74,7 +74,7 @@ export interface CoordinatorOptions {
   /** Undefined unless the host can found groups. */
   readonly notes?: RegistryNotes | undefined
   /** By group. The caller keeps it from one term to the next. */
-  readonly unreachableVoters: Map<string, Silences>
+  readonly unreachableVoters: Map<string, UnreachableVoters>
   /** Receives each round, or what the coordinator must learn before it can make one. */
   readonly publish: (state: ActiveRound | string) => void
 }

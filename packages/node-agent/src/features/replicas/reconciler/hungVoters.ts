@@ -27,7 +27,7 @@ export const closeHungPorts = Effect.fnUntraced(function* (
   const unreachable = voters.filter(({ answers }) => !answers).map(({ name }) => name)
   if (2 * unreachable.length >= voters.length) return
   for (const { isRunning, name, node, view } of replicas)
-    if (isRunning && view === undefined && unreachable.includes(name) && progress?.silentSince.has(name) === true)
+    if (isRunning && view === undefined && unreachable.includes(name) && progress?.unreachableSince.has(name) === true)
       yield* closePort(node, { group, name, token, forMillis, isHung: true })
 })
 
@@ -47,7 +47,7 @@ export const restartHung = Effect.fnUntraced(function* (
       isBroken !== true &&
       name !== leader &&
       members.some((one) => one.name === name && one.isVoter && !one.answers) &&
-      progress.readAt - (progress.silentSince.get(name) ?? Infinity) >= cluster.replaceMillis &&
+      progress.readAt - (progress.unreachableSince.get(name) ?? Infinity) >= cluster.replaceMillis &&
       cluster.nodes.get(node)?.state === "up" &&
       cluster.nodes.get(node)?.hasTurn === false
   )

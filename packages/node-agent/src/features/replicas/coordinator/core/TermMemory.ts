@@ -18,7 +18,7 @@ import {
   isCopying,
   timeoutFactorAfter,
   type ProgressLimits,
-  type Silences,
+  type UnreachableVoters,
   type StepResult
 } from "../../state/core/GroupProgress.ts"
 
@@ -26,7 +26,7 @@ export interface TermMemory {
   hasAskedAll: boolean
   readonly progressByGroup: Map<string, GroupProgress>
   /** By group. Only this outlasts the term. */
-  readonly unreachableVoters: Map<string, Silences>
+  readonly unreachableVoters: Map<string, UnreachableVoters>
   readonly backoffs: Map<string, Backoff>
   /** For the groups whose last copy was given up, the multiple of `giveUpAfter` that the next one gets. */
   readonly timeoutFactors: Map<string, number>
@@ -97,7 +97,7 @@ export const rememberStep = (
   if (next > 1) timeoutFactors.set(group, next)
   else timeoutFactors.delete(group)
   progressByGroup.set(group, progress)
-  if (progress.silentSince.size > 0) unreachableVoters.set(group, progress)
+  if (progress.unreachableSince.size > 0) unreachableVoters.set(group, progress)
   else unreachableVoters.delete(group)
   return blamedReplicas(before, progress).map((name) => {
     const givenUp = `the move of ${group} was given up at "${result.summary}"`

@@ -120,7 +120,7 @@ const explainUnreachable = (
   const { now, cluster } = round
   if (identity?.discarded.includes(name) === true)
     return `${name} is discarded, and leaves once its successor has a place`
-  const unreachable = `${name} has been unreachable for ${shortDuration(now - (progress?.silentSince.get(name) ?? now))}`
+  const unreachable = `${name} has been unreachable for ${shortDuration(now - (progress?.unreachableSince.get(name) ?? now))}`
   const replaceAfter = shortDuration(cluster.replaceMillis)
   if (cluster.nodes.get(node)?.hasTurn === true)
     return `${unreachable}, and is not replaced during its restart; if that has stopped, run coterie restart --cancel`

@@ -109,7 +109,7 @@ const repairState = (node: string, group: CoordinatedGroup, { cluster, plan, pol
 
 const countdown = (node: string, groups: ReadonlyArray<CoordinatedGroup>, { cluster, now }: Round): string => {
   const since = groups.flatMap(({ progress, voters }) =>
-    voters.flatMap((voter) => (voter.node === node ? (progress?.silentSince.get(voter.name) ?? now) : []))
+    voters.flatMap((voter) => (voter.node === node ? (progress?.unreachableSince.get(voter.name) ?? now) : []))
   )
   const leftMillis = Math.min(...since) + cluster.replaceMillis - now
   return leftMillis < 1000 || cluster.nodes.get(node)?.isWrittenOff === true

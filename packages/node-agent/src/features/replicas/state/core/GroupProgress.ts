@@ -7,7 +7,7 @@ export interface GroupProgress {
   readonly reading: StepReply["reading"] | undefined
   readonly readAt: number
   /** For each member that does not respond, the first of the readings that showed that. */
-  readonly silentSince: ReadonlyMap<string, number>
+  readonly unreachableSince: ReadonlyMap<string, number>
   readonly kind: StepReply["kind"] | "Unreadable"
   readonly step: Step
   readonly summary: string
@@ -89,14 +89,14 @@ const attemptsMax = 5
 /** For 5 s after its start, a leader of etcd refuses to remove a voter. Each attempt costs an inspection. */
 const removalPauseMillis = 2000
 
-export type Silences = Pick<GroupProgress, "readAt" | "silentSince">
+export type UnreachableVoters = Pick<GroupProgress, "readAt" | "unreachableSince">
 
 /** `inherited` is what the same coordinator knew in its previous term. */
 export const afterStep = (
   before: GroupProgress | undefined,
   result: StepResult,
   limits: ProgressLimits,
-  inherited?: Silences
+  inherited?: UnreachableVoters
 ): GroupProgress => {
   const { failure, hadPlan, isDone, isUnauthorized, kind, reading, summary } = result
   const { now, pollMillis } = limits
@@ -143,14 +143,14 @@ const stepOf = ({ host, kind, moving, reading, sent }: StepResult): Step => {
 
 const stepKey = ({ action, kind, stage, subject }: Step) => [kind, action, subject, stage].join(" ")
 
-const unreachableTimes = (before: Silences | undefined, reading: GroupProgress["reading"], now: number) => {
+const unreachableTimes = (before: UnreachableVoters | undefined, reading: GroupProgress["reading"], now: number) => {
   const known = before !== undefined && now - before.readAt <= gapMillisMax ? before : undefined
   if (reading === undefined)
-    return { readAt: known?.readAt ?? now, silentSince: known?.silentSince ?? new Map<string, number>() }
+    return { readAt: known?.readAt ?? now, unreachableSince: known?.unreachableSince ?? new Map<string, number>() }
   const unreachable = reading.members.filter(({ answers }) => !answers)
   return {
     readAt: now,
-    silentSince: new Map(unreachable.map(({ name }) => [name, known?.silentSince.get(name) ?? now]))
+    unreachableSince: new Map(unreachable.map(({ name }) => [name, known?.unreachableSince.get(name) ?? now]))
   }
 }
 

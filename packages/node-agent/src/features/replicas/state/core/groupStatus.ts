@@ -263,7 +263,7 @@ const isReplaceable = (
   { entries, nodes, replaceMillis, progressByGroup }: ClusterState
 ): boolean => {
   const progress = progressByGroup.get(group)
-  const since = progress?.silentSince.get(name)
+  const since = progress?.unreachableSince.get(name)
   if (progress === undefined || since === undefined) return false
   const unreachableMillis = progress.readAt - since
   const host = nodes.get(node)

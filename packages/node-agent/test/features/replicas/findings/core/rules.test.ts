@@ -26,7 +26,7 @@ const roundOf = ({ voters = three, learners = [], wanted = { t1: 3 }, nodes = {}
     progressByGroup: new Map(
       progressByGroup.map((progress) => [
         "t1",
-        Object.assign({ stepSince: 0, givenUp: [], silentSince: new Map() }, progress)
+        Object.assign({ stepSince: 0, givenUp: [], unreachableSince: new Map() }, progress)
       ])
     ),
     identities: new Map(),

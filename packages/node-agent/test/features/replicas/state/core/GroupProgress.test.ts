@@ -66,9 +66,9 @@ it("counts a new step as progress, and not a new sentence about the same step", 
 const old = (answers: boolean) => ({ reading: { members: [{ name: "old", answers }] } })
 
 it("counts a member's downtime anew after it has responded, or after a long time without a reading", () => {
-  assert.strictEqual(after(9, (index) => old(index === 3)).silentSince.get("old"), 40_000)
-  assert.strictEqual(after(9, (index) => (index === 3 ? {} : old(false))).silentSince.get("old"), 0)
-  assert.strictEqual(after(9, (index) => (index % 8 === 0 ? old(false) : {})).silentSince.get("old"), 80_000)
+  assert.strictEqual(after(9, (index) => old(index === 3)).unreachableSince.get("old"), 40_000)
+  assert.strictEqual(after(9, (index) => (index === 3 ? {} : old(false))).unreachableSince.get("old"), 0)
+  assert.strictEqual(after(9, (index) => (index % 8 === 0 ? old(false) : {})).unreachableSince.get("old"), 80_000)
 })
 
 it("avoids a node for twice as long each time that it fails again", () => {
