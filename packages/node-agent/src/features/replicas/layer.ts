@@ -62,6 +62,7 @@ import { serveRegistryNotes } from "./registry/Registry.ts"
 import { Replicas } from "./Replicas.ts"
 import { runningMoves } from "./scheduler/core/Round.ts"
 import { mayActIn } from "./scheduler/core/selectTasks.ts"
+import { isGone } from "./state/collectReports.ts"
 import { makeLastReports } from "./state/lastReports.ts"
 import { readPlatform } from "./state/readPlatform.ts"
 import { openClientCas } from "./tenants/ClientCas.ts"
@@ -249,7 +250,7 @@ const showStatus = Effect.fnUntraced(function* (coordinator: Coordinator, latest
       : { findings: [], isUnknown: true }
   })
   const read = Effect.flatMap((yield* Membership).members, (members) => {
-    const gone = new Set(members.flatMap(({ id, state }) => (state === "dead" || state === "left" ? id : [])))
+    const gone = new Set(members.filter(isGone).map(({ id }) => id))
     return Effect.match(coordinator.status(), {
       onSuccess: ({ causes = [], findings }) => ({ findings, isUnknown: false, causesOf: () => causes }),
       onFailure: ({ message }) => ({

@@ -19,6 +19,7 @@ import { healthOf } from "../model/core/replicaHealth.ts"
 import { named } from "../model/records.ts"
 import type { LocalNode } from "../node/localReplicas.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
+import { nodeOfMember } from "../state/core/ClusterState.ts"
 import type { LastReports } from "../state/lastReports.ts"
 import { agreed, corruptIn, findingChanges } from "./core/judgeData.ts"
 import { withHealth } from "./core/withHealth.ts"
@@ -53,12 +54,10 @@ export const makeInspector = Effect.fnUntraced(function* (node: LocalNode, calls
       ))
   const fetchReports = Effect.fnUntraced(function* (reading: EngineReading) {
     const living = new Set(livingAgents(yield* members))
-    const ids = reading.members.flatMap(({ name }) => nodeOfReplica(name, living) ?? [])
-    yield* Effect.forEach(
-      ids.filter((id) => living.has(id)),
-      (id) => reports.reportOf(id, () => ({ maxAgeMillis: 5000 })),
-      { concurrency: "unbounded" }
-    )
+    const ids = reading.members.flatMap(({ name }) => nodeOfMember(name, living) ?? [])
+    yield* Effect.forEach(ids, (id) => reports.reportOf(id, () => ({ maxAgeMillis: 5000 })), {
+      concurrency: "unbounded"
+    })
   })
   return {
     mark,

@@ -9,7 +9,6 @@
 import type { EngineReading } from "@coterie/election"
 import { driverIdOf } from "@coterie/election/rules"
 import { Membership, monotonicMillis, PeerCall } from "@coterie/membership"
-import { nodeOfReplica } from "@coterie/rebalancer/replicas"
 import { Effect, FiberMap, Schema, Semaphore } from "effect"
 
 import { delegate } from "../../../peers/delegate.ts"
@@ -20,6 +19,7 @@ import { stallMillis } from "../model/core/replicaHealth.ts"
 import { named } from "../model/records.ts"
 import type { LocalNode } from "../node/localReplicas.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
+import { nodeOfMember } from "../state/core/ClusterState.ts"
 
 /** Only a hint: the receiver goes by its own readings. */
 const watchCall = PeerCall.make({
@@ -60,9 +60,8 @@ export const watchStalls = Effect.fnUntraced(function* ({ engine }: LocalNode, {
   )
   return Effect.fnUntraced(function* (reading: EngineReading) {
     for (const replica of failingIn(reading)) {
-      const living = new Set(livingAgents(yield* members))
-      const node = nodeOfReplica(replica.name, living) ?? ""
-      if (living.has(node))
+      const node = nodeOfMember(replica.name, new Set(livingAgents(yield* members)))
+      if (node !== undefined)
         yield* FiberMap.run(hints, keyOf(replica), Effect.ignore(watchAt(node, replica)), { onlyIfMissing: true })
     }
   })

@@ -12,16 +12,10 @@ import { Effect, Semaphore } from "effect"
 
 import type { ReportReply, Version } from "../model/nodeCalls.ts"
 import type { NodeCalls } from "../node/serveNode.ts"
-import { type GroupReport, groupReportsOf } from "./core/ClusterState.ts"
+import { groupReportsOf } from "./core/ClusterState.ts"
+import type { HeardReport } from "./core/platformReading.ts"
 
-/** What a node has of each group. */
-export interface LastReport extends Pick<ReportReply, "forwarder"> {
-  readonly groupReports: ReadonlyMap<string, GroupReport>
-  /** Whether the node responded to the last request. */
-  readonly responds: boolean
-  /** Its host fails, so it may have replicas that it has never listed. */
-  readonly isFailing?: boolean | undefined
-}
+export type LastReport = HeardReport & Pick<ReportReply, "forwarder">
 
 export interface ReportWanted {
   readonly maxAgeMillis: number

@@ -5,7 +5,6 @@
 import { type EngineMember, EngineReading, type InspectOptions } from "@coterie/election"
 import { driverIdOf } from "@coterie/election/rules"
 import { Membership, PeerCall, PeerCalls } from "@coterie/membership"
-import { nodeOfReplica } from "@coterie/rebalancer/replicas"
 import { Array as Arr, Effect, flow, Schema } from "effect"
 
 import { EngineHealth, type ReadingQuery } from "../../../engines/EngineHealth.ts"
@@ -14,10 +13,11 @@ import { versionLabel } from "../../../peers/memberLabels.ts"
 import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
 import { inspectWithin, readerOf } from "../../../runtime/engines/shareReadings.ts"
 import { Status } from "../../../runtime/status/Status.ts"
+import { nodeOfMember, replicasIn } from "./core/ClusterState.ts"
 import { holdOfReplicas } from "./core/holds.ts"
 import {
-  blindNodes,
   groupsIn,
+  isBlind,
   joinReadings,
   onlyOf,
   type ReportedGroup,
@@ -89,10 +89,7 @@ export const readPlatform = Effect.fnUntraced(function* (
     const responding = answers.filter(({ value }) => value.responds).map(({ agent }) => agent)
     const retired = yield* retiredMembers
     const agents = all.filter(({ id, metadata }) => metadata[versionLabel] !== undefined && !retired.includes(id))
-    const blind = blindNodes(
-      agents.map(({ id }) => id),
-      reports
-    )
+    const blind = agents.map(({ id }) => id).filter((id) => isBlind(reports.get(id)))
     return joinReadings(parts, unread, {
       nodes,
       blind,
@@ -103,15 +100,14 @@ export const readPlatform = Effect.fnUntraced(function* (
     if (reading.members.every(({ silence }) => silence === undefined)) return reading
     const living = new Set(livingAgents(yield* members))
     const explain = Effect.fnUntraced(function* (member: EngineMember) {
-      const node = nodeOfReplica(member.name, living) ?? ""
-      if (member.silence === undefined || !living.has(node)) return member
-      const replicasIn = ({ groupReports }: LastReport) =>
-        [...groupReports.values()].flatMap((one) => one.replicas.filter(({ name }) => name === member.name))
+      const node = nodeOfMember(member.name, living)
+      if (member.silence === undefined || node === undefined) return member
+      const ownIn = (report: LastReport) => replicasIn(report).filter(({ name }) => name === member.name)
       const known = yield* reportOf(node, (last) => ({ maxAgeMillis: last.responds ? 1000 : 10_000 }))
       // A report in which the replica still responds is older than its stop, so the node must probe it again.
-      const group = known.responds ? replicasIn(known).find(({ view }) => view !== undefined)?.group : undefined
+      const group = known.responds ? ownIn(known).find(({ view }) => view !== undefined)?.group : undefined
       const report = group === undefined ? known : yield* reportAfterProbe(node, group)
-      const hold = report.responds ? holdOfReplicas(replicasIn(report)) : undefined
+      const hold = report.responds ? holdOfReplicas(ownIn(report)) : undefined
       return hold === undefined ? member : { ...member, hold }
     })
     return { ...reading, members: yield* Effect.forEach(reading.members, explain, { concurrency: 16 }) }

@@ -9,6 +9,7 @@ import { casIn, harmOfNew, leadsTo, titleOfCa } from "../../../hosting/tenantCas
 import { gather, livingAgents } from "../../../peers/gather.ts"
 import { refuse } from "../model/errors.ts"
 import type { LocalNode } from "../node/localReplicas.ts"
+import { replicasIn } from "../state/core/ClusterState.ts"
 import type { LastReports } from "../state/lastReports.ts"
 
 /**
@@ -24,7 +25,7 @@ export const makeCheckNewCas = Effect.fnUntraced(function* ({ cas, host }: Local
     )
   const ofOtherGroups = Effect.fnUntraced(function* (own: string) {
     const { answers } = yield* gather(livingAgents(yield* members), (id) => reportOf(id, () => ({ maxAgeMillis: 0 })))
-    const replicas = answers.flatMap(({ value }) => [...value.groupReports.values()].flatMap((one) => one.replicas))
+    const replicas = answers.flatMap(({ value }) => replicasIn(value))
     const hashes = new Map(
       replicas.flatMap(({ group, tenancy }) =>
         group === own || tenancy?.clientCa === undefined ? [] : [[group, tenancy.clientCa] as const]

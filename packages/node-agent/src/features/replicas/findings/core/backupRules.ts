@@ -3,7 +3,7 @@ import { fewOf, type Rule, rule } from "@coterie/election/rules"
 
 import { backupStateOf, failingBackups } from "../../backups/core/backupState.ts"
 import type { Round } from "../../scheduler/core/Round.ts"
-import { type NodeStatus, responds } from "../../state/core/ClusterState.ts"
+import { type NodeStatus, replicasIn, responds } from "../../state/core/ClusterState.ts"
 import { groupsThat } from "./groupsThat.ts"
 
 const backupOverdue = rule({
@@ -57,8 +57,8 @@ const backupNotCopied = rule({
   }
 })
 
-const hasReplicaOf = (profile: string, { groupReports }: NodeStatus): boolean =>
-  [...groupReports.values()].some(({ replicas }) => replicas.some(({ spec }) => spec?.profile === profile))
+const hasReplicaOf = (profile: string, node: NodeStatus): boolean =>
+  replicasIn(node).some(({ spec }) => spec?.profile === profile)
 
 /** A node without any replica of a profile may lack that profile on purpose. */
 const lackingBackups = ({ cluster }: Round) => {

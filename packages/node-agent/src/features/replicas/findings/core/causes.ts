@@ -2,6 +2,7 @@
 import type { Finding } from "@coterie/election"
 
 import type { Round } from "../../scheduler/core/Round.ts"
+import { replicasIn } from "../../state/core/ClusterState.ts"
 import { groupState } from "../../state/core/groupStatus.ts"
 import { deadMachines } from "./machineDown.ts"
 import { diskFull, waitingForRoom } from "./marginRules.ts"
@@ -19,9 +20,7 @@ const failedDisks = (round: Round): ReadonlyArray<Finding> =>
   [...round.cluster.nodes.values()].flatMap((node) => {
     const problem = node.diskFailure
     if (problem === undefined) return []
-    const members = [...node.groupReports.values()].flatMap(({ replicas }) =>
-      replicas.flatMap(({ isRunning, name }) => (isRunning ? [] : name))
-    )
+    const members = replicasIn(node).flatMap(({ isRunning, name }) => (isRunning ? [] : name))
     const nodes = new Map([[node.id, { ...node, problem }]])
     const [finding] = hostFailing.find({ ...round, cluster: { ...round.cluster, nodes } })
     if (finding === undefined || members.length === 0) return []

@@ -6,7 +6,7 @@ import { listed, plural, type Rule, rule } from "@coterie/election/rules"
 
 import { crowdedZone } from "../../../../core/crowdedZone.ts"
 import type { Round } from "../../scheduler/core/Round.ts"
-import { isGivenUp, type NodeStatus, responds } from "../../state/core/ClusterState.ts"
+import { isGivenUp, type NodeStatus, replicasIn, responds } from "../../state/core/ClusterState.ts"
 import type { CoordinatedGroup } from "../../state/core/groupStatus.ts"
 import { excessOf } from "../../state/core/hostFaults.ts"
 import { groupsThat } from "./groupsThat.ts"
@@ -33,8 +33,7 @@ const largestOn = ({ groupReports }: NodeStatus): ReadonlyArray<string> =>
     .slice(0, 3)
     .map(({ group }) => group)
 
-const waitingOn = ({ groupReports }: NodeStatus) =>
-  [...groupReports.values()].flatMap(({ replicas }) => replicas.filter(({ awaitsRoom }) => awaitsRoom === true))
+const waitingOn = (node: NodeStatus) => replicasIn(node).filter(({ awaitsRoom }) => awaitsRoom === true)
 
 export const diskFull = rule({
   code: "replicas.diskFull",

@@ -3,7 +3,7 @@ import { listed } from "@coterie/election/rules"
 
 import { keepsMajority } from "../../model/core/identity.ts"
 import type { ClusterStatus } from "../../scheduler/core/Round.ts"
-import { type ClusterState, responds } from "../../state/core/ClusterState.ts"
+import { type ClusterState, replicasIn, responds } from "../../state/core/ClusterState.ts"
 import { type CoordinatedGroup, groupStatusOf } from "../../state/core/groupStatus.ts"
 import { awaitedBy, hasLeftForGood, holdersOf } from "../../state/core/tombstones.ts"
 
@@ -32,9 +32,8 @@ export const portHolders = (
   const holders = new Map(portsOfDeleted(cluster))
   for (const { forwarder, id } of nodes.values())
     for (const port of forwarder?.agentPorts ?? []) holders.set(port, `the agent on ${id}`)
-  const reports = [...nodes.values()].flatMap(({ groupReports }) => Array.from(groupReports.values()))
   const registered = new Set([group, ...claimed.map(([name]) => name)])
-  for (const replica of reports.flatMap(({ replicas }) => replicas)) {
+  for (const replica of [...nodes.values()].flatMap(replicasIn)) {
     for (const address of [replica.url, replica.peerAddress])
       holders.set(Number(/:(\d+)\/?$/.exec(address)?.[1]), `a replica of ${replica.group} on ${replica.node}`)
     if (replica.record?.port !== undefined && !registered.has(replica.group))

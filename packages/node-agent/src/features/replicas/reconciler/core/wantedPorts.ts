@@ -20,12 +20,7 @@ import {
 import type { MembershipRecord } from "../../model/records.ts"
 import type { ReplicaHealth } from "../../model/responses.ts"
 import type { GroupReport } from "../../state/core/ClusterState.ts"
-
-interface OwnReport {
-  readonly groupReports: ReadonlyMap<string, GroupReport>
-  readonly responds: boolean
-  readonly isFailing?: boolean | undefined
-}
+import { type HeardReport, isBlind } from "../../state/core/platformReading.ts"
 
 interface Serving extends Omit<GroupPort, "action"> {
   readonly voters: ReadonlyArray<string> | undefined
@@ -35,15 +30,11 @@ type ReplicasOf = (group: string) => ReadonlyArray<ReportedReplica>
 
 /** The node's replicas that may serve. Undefined until its host has listed them. */
 export const servingReplicas = (
-  { groupReports, isFailing, responds }: OwnReport,
+  own: HeardReport,
   ends: Ends,
   replicasOf: ReplicasOf
-): ReadonlyArray<Serving> | undefined => {
-  const reports = [...groupReports.values()]
-  return (!responds || isFailing === true) && reports.every(({ replicas }) => replicas.length === 0)
-    ? undefined
-    : reports.flatMap((one) => servingIn(one, ends, replicasOf))
-}
+): ReadonlyArray<Serving> | undefined =>
+  isBlind(own) ? undefined : [...own.groupReports.values()].flatMap((one) => servingIn(one, ends, replicasOf))
 
 /**
  * The host knows sooner than the report whether a replica is running. While one is rebuilt on its own node, the other

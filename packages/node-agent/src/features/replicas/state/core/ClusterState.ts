@@ -97,10 +97,14 @@ export const groupReportsOf = (node: string, report: NodeReport): ReadonlyMap<st
   return groupReports
 }
 
+/** A node's replicas of all groups. */
+export const replicasIn = ({ groupReports }: Pick<NodeStatus, "groupReports">): ReadonlyArray<ReportedReplica> =>
+  [...groupReports.values()].flatMap(({ replicas }) => replicas)
+
 export const responds = (node: HostState | undefined): boolean => node?.state === "up" || node?.state === "failing"
 
 /** The node of a member that is ours: its name begins with a known node. */
-export const nodeOfMember = (name: string, nodes: ClusterState["nodes"]): string | undefined => {
+export const nodeOfMember = (name: string, nodes: { has(node: string): boolean }): string | undefined => {
   const node = nodeOfReplica(name, nodes)
   return node !== undefined && nodes.has(node) ? node : undefined
 }

@@ -10,7 +10,7 @@ import type { ReadingQuery } from "../../../../engines/EngineHealth.ts"
 import { isSuspended } from "../../model/core/groupSettings.ts"
 import { isBarred } from "../../model/core/lifecycle/mayServe.ts"
 import { isWithdrawn, votersKnownTo } from "../../model/core/lifecycle/ReplicaState.ts"
-import type { GroupReport } from "./ClusterState.ts"
+import { type GroupReport, nodeOfMember, replicasIn } from "./ClusterState.ts"
 
 /** A group as the nodes' reports show it. */
 export interface ReportedGroup {
@@ -21,30 +21,24 @@ export interface ReportedGroup {
   readonly readers: ReadonlyArray<string>
 }
 
-type ReportedNodes = ReadonlyMap<
-  string,
-  {
-    readonly groupReports: ReadonlyMap<string, GroupReport>
-    readonly responds: boolean
-    readonly isFailing?: boolean | undefined
-  }
->
+/** What a node had of each group when it last responded. */
+export interface HeardReport {
+  readonly groupReports: ReadonlyMap<string, GroupReport>
+  /** Whether the node responded to the last request. */
+  readonly responds: boolean
+  /** Its host fails, so it may have replicas that it has never listed. */
+  readonly isFailing?: boolean | undefined
+}
 
-/** Those of these nodes about whose replicas nothing is known. */
-export const blindNodes = (nodes: ReadonlyArray<string>, reports: ReportedNodes): ReadonlyArray<string> =>
-  nodes.filter((node) => {
-    const report = reports.get(node)
-    if (report === undefined) return true
-    const hasListed = [...report.groupReports.values()].some(({ replicas }) => replicas.length > 0)
-    return !hasListed && (!report.responds || report.isFailing === true)
-  })
+type ReportedNodes = ReadonlyMap<string, HeardReport>
+
+/** Whether nothing is known about the node's replicas. */
+export const isBlind = (report: HeardReport | undefined): boolean =>
+  report === undefined || ((!report.responds || report.isFailing === true) && replicasIn(report).length === 0)
 
 /** In order of name. */
 export const reportedGroups = (reports: ReportedNodes): ReadonlyArray<ReportedGroup> => {
-  const all = [...reports.values()].flatMap(({ groupReports }) =>
-    [...groupReports.values()].flatMap(({ replicas }) => replicas)
-  )
-  const byGroup = Map.groupBy(all, ({ group }) => group)
+  const byGroup = Map.groupBy([...reports.values()].flatMap(replicasIn), ({ group }) => group)
   const groups = [...byGroup].map(([group, listed]): ReportedGroup => {
     const replicas = listed.filter(({ localState, record }) => !isWithdrawn(localState) && !isBarred(record))
     const named = replicas.flatMap((replica) => votersKnownTo(replica) ?? replica.record?.identity?.voters ?? [])
@@ -158,8 +152,8 @@ const worstOf = (same: ReadonlyArray<EngineMember>): ReadonlyArray<EngineMember>
 
 /** The node's id selects all of its replicas, also where one of them has that very name. */
 const onNode = (member: EngineMember, nodes: ReadonlySet<string>): EngineMember => {
-  const node = nodeOfReplica(member.name, nodes)
-  if (node === undefined || !nodes.has(node)) return member
+  const node = nodeOfMember(member.name, nodes)
+  if (node === undefined) return member
   return {
     ...member,
     node,
