@@ -12,7 +12,7 @@ import { proofByOrder } from "../model/core/lifecycle/mayDelete.ts"
 import { obeysStop } from "../model/core/lifecycle/mustStop.ts"
 import { acceptsOrder, stateAfterCancel } from "../model/core/lifecycle/orders.ts"
 import { markOf } from "../model/core/marks.ts"
-import { isSame, type Named, without } from "../model/core/Named.ts"
+import { isSame, keyOf, type Named, without } from "../model/core/Named.ts"
 import type { HostCommand } from "../model/nodeCalls.ts"
 import type { Records } from "../model/records.ts"
 import { configureNew } from "../tenants/applyTenancy.ts"
@@ -64,7 +64,7 @@ const methods: Readonly<Record<HostOrder["_tag"], string>> = {
 }
 
 /** One request, with what its handlers need. */
-interface Job extends HostCommand, Pick<LocalNode, "cas" | "host" | "marks" | "store"> {
+interface Job extends HostCommand, LocalNode {
   readonly own: Named
   readonly local: LocalReplicas
   readonly record: (change?: (records: Records) => Partial<Records>) => Effect.Effect<void, ReplicaFailure>
@@ -76,24 +76,16 @@ interface Job extends HostCommand, Pick<LocalNode, "cas" | "host" | "marks" | "s
  */
 const obey = Effect.fnUntraced(function* (
   request: HostCommand,
-  { cas, host, marks, store }: LocalNode,
+  node: LocalNode,
   local: LocalReplicas,
   hadMove: Set<string>
 ) {
   const { group, order, token } = request
+  const { store } = node
   const own = { group, name: order.name }
-  const job: Job = {
-    ...request,
-    own,
-    cas,
-    host,
-    marks,
-    store,
-    local,
-    record: (change) => store.admit(token, change)
-  }
+  const job: Job = { ...request, ...node, own, local, record: (change) => store.admit(token, change) }
   yield* job.record()
-  const key = `${group} ${order.name}`
+  const key = keyOf(own)
   const state = decodeLocalStates(store.records())(own)
   if (state._tag === "Joining") forgetOldest(hadMove.add(key))
   else if (order._tag === "Prepare" && hadMove.has(key)) return

@@ -46,8 +46,7 @@ export type NodeCalls = Effect.Success<ReturnType<typeof serveNode>>
 
 /** Serves until the scope closes. */
 export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
-  // Without keys anyone could send these calls, so no change is accepted where `mode: act` is refused.
-  const mayAct = Effect.asVoid((yield* Overrides).required)
+  const mayAct = (yield* Overrides).required
   const isTrusted = yield* Effect.isSuccess(mayAct)
   const config = yield* CurrentConfig
   const { agents } = yield* PeerNetwork
@@ -63,6 +62,7 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
   const { founding } = bootstrapper
   const removeDeleted = yield* makeTombstoneSweeper(node, local, (group) => founding().includes(group))
   const report = Effect.fnUntraced(function* (request: ReportRequest) {
+    // As with an order, a request changes nothing where anyone could have sent it.
     const may = yield* Effect.isSuccess(mayAct)
     const { deleted, token = 0 } = request
     if (may && deleted !== undefined && !node.store.isDeposed(token))
@@ -90,28 +90,34 @@ export const serveNode = Effect.fnUntraced(function* (node: LocalNode) {
     ends: node.ended.ends,
     backupsOf: yield* serveBackupList(node),
     askForEnds: Effect.asVoid(askForEnds),
-    ...(yield* serveBootstraps(node, bootstrapper, mayAct)),
+    ...(yield* serveBootstraps(node, bootstrapper)),
     report: yield* delegate(reportCall, report),
-    restartHung: yield* delegateWork(restartHungCall, (request) =>
-      mayAct.pipe(Effect.andThen(node.store.admit(request.token)), Effect.andThen(local.restartHung(request)))
+    restartHung: yield* delegateOrder(restartHungCall, (request) =>
+      Effect.andThen(node.store.admit(request.token), local.restartHung(request))
     ),
-    purge: yield* delegateWork(purgeCall, (request) => Effect.andThen(mayAct, purgeGroup(request, node))),
+    purge: yield* delegateOrder(purgeCall, (request) => purgeGroup(request, node)),
     lastEntry: yield* delegate(lastEntryCall, (named) => lastEntryOf(named, node, local)),
-    host: yield* delegateWork(
+    host: yield* delegateOrder(
       hostCall,
       // An order for a deleted group does nothing, but a deposed coordinator must not take that for a success.
-      (request) => Effect.andThen(mayAct, isTooLate(request, node) ? node.store.admit(request.token) : obey(request)),
+      (request) => (isTooLate(request, node) ? node.store.admit(request.token) : obey(request)),
       () => ({ timeout: Duration.sum(node.settings().hostTimeout, Duration.seconds(3)) })
     )
   }
 })
 
-/** Agents exchange a failure as its message. */
-const delegateWork = <Request, Reply>(
+/**
+ * Serves a call that changes something. Without keys anyone could send it, so it is refused wherever `mode: act` is.
+ * Agents exchange a failure as its message.
+ */
+const delegateOrder = <Request, Reply>(
   call: PeerCall<Request, Reply, string>,
   work: (request: Request) => Effect.Effect<Reply, ReplicaFailure | string>,
   limits?: () => { readonly timeout: Duration.Duration }
-) => delegate(call, (request) => toSentence(work(request)), limits)
+) =>
+  Overrides.use(({ required }) =>
+    delegate(call, (request) => toSentence(Effect.andThen(required, work(request))), limits)
+  )
 
 /** Tells the host which ports the groups have, and reports the ports that it serves. */
 const reportPorts = Effect.fnUntraced(
@@ -141,23 +147,22 @@ const isTooLate = (command: Pick<HostCommand, "spec">, { ended }: LocalNode) => 
 
 const serveBootstraps = Effect.fnUntraced(function* (
   node: LocalNode,
-  { endRecovery, found, hold }: Effect.Success<ReturnType<typeof makeBootstrapper>>,
-  mayAct: Effect.Effect<void, string>
+  { endRecovery, found, hold }: Effect.Success<ReturnType<typeof makeBootstrapper>>
 ) {
   const sources = yield* makeRestoreSources(node, found)
   const limits = () => ({ timeout: node.settings().giveUpAfter })
   return {
     restore: found,
-    describeBackup: yield* delegateWork(describeBackupCall, ({ name }) => sources.describe(name)),
+    describeBackup: yield* delegate(describeBackupCall, ({ name }) => toSentence(sources.describe(name))),
     offerUpload: sources.offer,
-    found: yield* delegateWork(
+    found: yield* delegateOrder(
       foundCall,
-      (order) => Effect.andThen(mayAct, isTooLate(order, node) ? Effect.succeed([]) : found(order)),
+      (order) => (isTooLate(order, node) ? Effect.succeed([]) : found(order)),
       limits
     ),
-    restoreCopy: yield* delegateWork(restoreCopyCall, (order) => Effect.andThen(mayAct, sources.build(order)), limits),
-    hold: yield* delegateWork(holdCall, (request) => Effect.andThen(mayAct, hold(request))),
-    endRecovery: yield* delegateWork(endRecoveryCall, (outcome) => Effect.andThen(mayAct, endRecovery(outcome)))
+    restoreCopy: yield* delegateOrder(restoreCopyCall, sources.build, limits),
+    hold: yield* delegateOrder(holdCall, hold),
+    endRecovery: yield* delegateOrder(endRecoveryCall, endRecovery)
   }
 })
 
