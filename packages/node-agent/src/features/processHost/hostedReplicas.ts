@@ -81,6 +81,11 @@ export const hostedReplicas = Effect.fnUntraced(function* (
   return {
     all: () => [...all.values()],
     find: (replica: Named) => all.get(keyOf(replica)),
+    /** As `find`, but it fails for a replica that this node lacks. */
+    known: (replica: Named) =>
+      Effect.suspend(() => Effect.fromNullishOr(all.get(keyOf(replica)))).pipe(
+        Effect.mapError(() => new Refused({ message: `this node has no replica ${replica.name} of ${replica.group}` }))
+      ),
     unreadable: () => [...(opened?.unreadable.values() ?? [])],
     /** Takes the replicas of a directory that has appeared, or those that are remembered of a missing one. */
     load: (records: ReadonlyArray<ReplicaRecord>, directory?: HostDirectory) =>

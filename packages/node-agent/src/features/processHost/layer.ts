@@ -44,7 +44,7 @@ import { differsFromStart } from "./outdated.ts"
 import { isSuspended, memoryOf, suspendUntilWritten } from "./processes.ts"
 import { makeProfiles, profileNameOf, type Runnable } from "./profiles.ts"
 import { purgeRemoved } from "./removedReplicas.ts"
-import type { HostParts, ReplicaHome } from "./replicaHome.ts"
+import type { HostParts, ReplicaHome, Run } from "./replicaHome.ts"
 import { keyOf } from "./replicaRecord.ts"
 import { checkVersion } from "./replicaVersion.ts"
 import { makeStartGate, type StartGate } from "./startGate.ts"
@@ -55,17 +55,17 @@ export const hostLayer = (config: HostConfig) =>
   Layer.effect(
     ReplicaHost,
     Effect.gen(function* () {
-      const { kind, ...parts } = yield* partsOf(config)
+      const { kind, stateDirectory, ...parts } = yield* partsOf(config)
       const owner = { cluster: config.cluster, node: config.node.id, engine: kind }
       const address = advertisedHost(config, yield* Membership)
       const guard = yield* guardAgainstClones(config, parts)
       const replicas = yield* hostedReplicas(parts, address)
-      const ports = yield* groupPorts(parts, replicas, address, yield* openStateFolder(config))
+      const ports = yield* groupPorts(parts, replicas, address, stateDirectory)
       const { acceptDisk } = yield* Effect.mapError(
-        followDirectory(parts, replicas, owner, yield* openStateFolder(config)),
+        followDirectory(parts, replicas, owner, stateDirectory),
         ({ message: detail }) => new AgentFailed({ key: "replicas.host.directory", detail })
       )
-      yield* warnOfMachine(parts, yield* openStateFolder(config))
+      yield* warnOfMachine(parts, stateDirectory)
       yield* serveDisks(acceptDisk)
       const clones = yield* watchClones(config, guard, replicas)
       yield* reportFindings(owner.node, parts, replicas, {
@@ -73,25 +73,17 @@ export const hostLayer = (config: HostConfig) =>
         uncompacted: yield* compactReplicas(parts, replicas)
       })
       yield* tendDisk(parts, replicas)
-      const space = yield* watchSpace(parts, replicas, yield* openStateFolder(config))
+      const space = yield* watchSpace(parts, replicas, stateDirectory)
       const diskFaults = async () => ({ isHung: parts.disk.hangs(), waitMillis: parts.disk.waitMillis(), ...space() })
       const run = yield* FiberSet.makeRuntimePromise()
-      const backups = yield* localBackups({ ...parts, owner, replicas }, yield* openStateFolder(config), run)
+      const backups = yield* localBackups({ ...parts, owner, replicas }, stateDirectory, run)
       const checkRestart = yield* makeCheckRestart(parts)
       const restartProblem = async (replica: Replica) => {
         const home = replicas.find(replica)?.home
-        return (
-          home &&
-          run(
-            Effect.match(checkRestart(home), {
-              onSuccess: () => undefined,
-              onFailure: ({ message }) => message
-            })
-          )
-        )
+        return home && run(whyFails(checkRestart(home)))
       }
       const open: StartGate["open"] = (mayStart) => void clones.afterCheck(() => parts.gate.open(mayStart))
-      const files = yield* openGroupFiles(parts.profiles, yield* openStateFolder(config))
+      const files = yield* openGroupFiles(parts.profiles, stateDirectory)
       const host = replicaHost({ ...parts, files, gate: { ...parts.gate, open } }, replicas, ports, run)
       const checkFile = yield* makeCheckFile(parts, replicas)
       return { ...host, backups, diskFaults, restartProblem, isFileDamaged: (replica) => run(checkFile(replica)) }
@@ -111,14 +103,17 @@ const partsOf = Effect.fnUntraced(function* (config: HostConfig) {
   yield* onReload((next: HostConfig) => Effect.succeed(Effect.sync(() => void (current = next))))
   const [opened] = (yield* OpenEngines).all
   const engine = yield* hosting.load(() => opened?.login() ?? only.engine, only.path.join("."))
+  const profiles = yield* makeProfiles(() => profilesOf(current), engine)
+  const stateDirectory = yield* openStateFolder(config)
   return {
     kind: only.engine.kind,
+    stateDirectory,
     keys: { ...host, directory: resolve(host.directory) },
     engine,
-    profiles: yield* makeProfiles(() => profilesOf(current), engine),
-    reserved: yield* reservedPorts(yield* openStateFolder(config)),
+    profiles,
+    reserved: yield* reservedPorts(stateDirectory),
     fullDisk: { current: neverFull },
-    expiryTime: yield* openExpiryClock(yield* openStateFolder(config)),
+    expiryTime: yield* openExpiryClock(stateDirectory),
     gate: yield* makeStartGate(config),
     disk: yield* dataDisk(resolve(host.directory))
   }
@@ -133,15 +128,17 @@ const advertisedHost = Effect.fnUntraced(function* (config: HostConfig, { member
   return host ?? (yield* new Refused({ message: "this node does not know its own address; set replicas.host.address" }))
 })
 
+/** Undefined if the check passes. */
+const whyFails = (check: Effect.Effect<unknown, ReplicaFailure>) =>
+  Effect.match(check, { onSuccess: () => undefined, onFailure: ({ message }) => message })
+
 const reportFindings = (
   node: string,
   { engine, profiles }: HostParts,
   { all, unreadable }: HostedReplicas,
   { known, uncompacted }: { known: Effect.Effect<ReadonlyArray<Clone>>; uncompacted: () => ReadonlyArray<Uncompacted> }
 ) => {
-  const cannotConfine = Effect.suspend(() => Effect.forEach(profiles.current().values(), profiles.sandboxOf)).pipe(
-    Effect.match({ onSuccess: () => undefined, onFailure: ({ message }) => message })
-  )
+  const cannotConfine = whyFails(Effect.suspend(() => Effect.forEach(profiles.current().values(), profiles.sandboxOf)))
   const unconfined = () =>
     all().flatMap(({ home }) => {
       const record = home.record()
@@ -165,8 +162,6 @@ const reportFindings = (
 
 const only = ({ group, name, peerAddress, url }: Replica): Replica => ({ group, name, url, peerAddress })
 
-type Run = <A>(call: Effect.Effect<A, ReplicaFailure>) => Promise<A>
-
 const forwarderOf = ({ reserved }: HostParts, ports: GroupPorts, run: Run): PortForwarder => ({
   forward: (wanted) => run(ports.forward(wanted)),
   isSteady: ports.isSteady,
@@ -183,10 +178,7 @@ const replicaHost = (
 ): ReplicaHost["Service"] => {
   const { engine, keys, profiles } = parts
   const cpu = makeCpuMeter()
-  const known = (replica: Replica) =>
-    Effect.suspend(() => Effect.fromNullishOr(replicas.find(replica))).pipe(
-      Effect.mapError(() => new Refused({ message: `this node has no replica ${replica.name} of ${replica.group}` }))
-    )
+  const { known } = replicas
   return {
     suppliesSettings: true,
     wanted: async () => [],
@@ -286,12 +278,7 @@ const listed = Effect.fnUntraced(function* (
     powerCutRisk: profile?.acceptPowerCutLoss === true ? undefined : powerCutRisk(),
     exits: yield* exits,
     version: record.engineVersion,
-    versionProblem: isOutdated
-      ? yield* Effect.match(checkVersion(parts, home, profile), {
-          onSuccess: () => undefined,
-          onFailure: ({ message }) => message
-        })
-      : undefined,
+    versionProblem: isOutdated ? yield* whyFails(checkVersion(parts, home, profile)) : undefined,
     process: isRunning ? yield* processOf(parts, home) : undefined,
     sizeBytes: yield* Effect.orElseSucceed(sizeBytes, () => undefined)
   }

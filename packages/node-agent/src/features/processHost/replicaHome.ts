@@ -40,6 +40,9 @@ export interface HostParts {
   readonly expiryTime: Effect.Effect<number>
 }
 
+/** Runs a call for the port `ReplicaHost`, whose methods return promises. */
+export type Run = <A>(call: Effect.Effect<A, ReplicaFailure>) => Promise<A>
+
 export type ReplicaHome = ReturnType<typeof replicaHome>
 
 export const replicaHome = (parts: HostParts, stored: ReplicaRecord) => {

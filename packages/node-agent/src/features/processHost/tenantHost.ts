@@ -4,24 +4,19 @@ import { readFile } from "node:fs/promises"
 import type { ReplicaHost } from "@coterie/rebalancer"
 import { Effect } from "effect"
 
-import { Refused, type ReplicaFailure } from "../../hosting/replicaFailure.ts"
 import type { GroupFiles } from "./groupFiles.ts"
 import type { Hosted, HostedReplicas } from "./hostedReplicas.ts"
 import { isAlive, memoryOf } from "./processes.ts"
-import type { HostParts } from "./replicaHome.ts"
+import type { HostParts, Run } from "./replicaHome.ts"
 import { clientCaPathIn, platformCasOf, seesOtherGroups } from "./tenancy.ts"
 
 export const tenantHost = (
   parts: HostParts,
   replicas: HostedReplicas,
   files: GroupFiles,
-  run: <A>(call: Effect.Effect<A, ReplicaFailure>) => Promise<A>
+  run: Run
 ): ReplicaHost["Service"]["tenants"] => ({
-  configure: (replica, tenancy) =>
-    run(
-      replicas.find(replica)?.configure(tenancy) ??
-        Effect.fail(new Refused({ message: `this node has no replica ${replica.name} of ${replica.group}` }))
-    ),
+  configure: (replica, tenancy) => run(Effect.flatMap(replicas.known(replica), (one) => one.configure(tenancy))),
   platformCas: () => run(platformCasOf(parts.engine, parts.profiles)),
   describe: async (group, profile) => ({
     profile: await describeProfile(parts, files, group, profile),

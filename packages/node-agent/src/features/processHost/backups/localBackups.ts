@@ -23,7 +23,7 @@ import type { Owner } from "../directory/hostDirectory.ts"
 import { syncTree } from "../durability/syncTree.ts"
 import type { HostedReplicas } from "../hostedReplicas.ts"
 import { toolsOf } from "../profiles.ts"
-import type { HostParts, ReplicaHome } from "../replicaHome.ts"
+import type { HostParts, ReplicaHome, Run } from "../replicaHome.ts"
 import type { ReplicaRecord } from "../replicaRecord.ts"
 import { type BackupFile, type BackupIndex, openBackupIndex, sizeOfFile } from "./backupIndex.ts"
 import { copyBackups } from "./copyBackups.ts"
@@ -53,11 +53,7 @@ const keepMillisOf = (parts: HostParts, profile: string | undefined): number =>
 const draftIn = (directory: string, { cluster, node }: Owner): string =>
   resolve(directory, `.${encodeURIComponent(cluster)}@${encodeURIComponent(node)}.partial`)
 
-export const localBackups = Effect.fnUntraced(function* (
-  parts: BackupParts,
-  stateDirectory: string,
-  run: <A>(call: Effect.Effect<A, ReplicaFailure>) => Promise<A>
-) {
+export const localBackups = Effect.fnUntraced(function* (parts: BackupParts, stateDirectory: string, run: Run) {
   const index = yield* openBackupIndex(join(stateDirectory, "backups.json"), () => directoriesOf(parts))
   const copier = yield* copyBackups(index, (profile) => keysOf(parts, profile))
   const turn = yield* Semaphore.make(1)
