@@ -52,6 +52,15 @@ export const whyReplicasCommand = Command.make("replicas", { group }, ({ group }
   })
 )
 
+const optional = <A>(flag: Flag.Flag<A>, metavar: string, description: string) =>
+  flag.pipe(
+    Flag.withMetavar(metavar),
+    Flag.withDescription(description),
+    Flag.optional,
+    Flag.map(Option.getOrUndefined)
+  )
+const text = (name: string, metavar: string, description: string) => optional(Flag.String(name), metavar, description)
+
 const consent = {
   yes: onOff("yes", "Go ahead without asking"),
   dryRun: onOff("dry-run", "Only print what would be given up")
@@ -61,13 +70,10 @@ const recoverCommand = Command.make(
   "recover",
   {
     group,
-    node: Flag.String("from").pipe(
-      Flag.withMetavar("NODE"),
-      Flag.withDescription(
-        "The node whose replica is the group from now on. Without it, the command only names the most recent one. With a custom host, recover the replica yourself first"
-      ),
-      Flag.optional,
-      Flag.map(Option.getOrUndefined)
+    node: text(
+      "from",
+      "NODE",
+      "The node whose replica is the group from now on. Without it, the command only names the most recent one. With a custom host, recover the replica yourself first"
     ),
     again: onOff("again", "Use the source of an earlier recovery again, and give up all writes since then"),
     ...consent
@@ -117,25 +123,8 @@ const discardCommand = Command.make(
   })
 )
 
-const replicas = Flag.Int("replicas").pipe(Flag.withMetavar("N"))
-
-const port = (description: string) =>
-  Flag.Int("port").pipe(
-    Flag.withMetavar("PORT"),
-    Flag.withDescription(description),
-    Flag.optional,
-    Flag.map(Option.getOrUndefined)
-  )
-
+const port = (description: string) => optional(Flag.Int("port"), "PORT", description)
 const detach = onOff("detach", "Return as soon as the change is recorded")
-
-const text = (name: string, metavar: string, description: string) =>
-  Flag.String(name).pipe(
-    Flag.withMetavar(metavar),
-    Flag.withDescription(description),
-    Flag.optional,
-    Flag.map(Option.getOrUndefined)
-  )
 
 const tenantFlags = (orNone: string) => ({
   clientCa: text("client-ca", "FILE", `The tenant's CA, whose certificates open only this group${orNone}`),
@@ -155,7 +144,11 @@ const createCommand = Command.make(
   "create",
   {
     group,
-    replicas: replicas.pipe(Flag.withDescription("How many replicas, 3 to 15 (default 3)"), Flag.withDefault(3)),
+    replicas: Flag.Int("replicas").pipe(
+      Flag.withMetavar("N"),
+      Flag.withDescription("How many replicas, 3 to 15 (default 3)"),
+      Flag.withDefault(3)
+    ),
     profile: Flag.String("profile").pipe(
       Flag.withMetavar("NAME"),
       Flag.withDescription("The key of replicas.profiles with its program and flags (default: default)"),
@@ -207,11 +200,7 @@ const setCommand = Command.make(
   "set",
   {
     group,
-    replicas: replicas.pipe(
-      Flag.withDescription("How many replicas, 3 to 15"),
-      Flag.optional,
-      Flag.map(Option.getOrUndefined)
-    ),
+    replicas: optional(Flag.Int("replicas"), "N", "How many replicas, 3 to 15"),
     port: port("The group's new port. The old one closes at once, with its connections"),
     ...tenantFlags("; none removes it"),
     detach

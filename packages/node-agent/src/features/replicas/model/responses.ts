@@ -143,6 +143,14 @@ export const GroupChangeReport = Schema.Struct({
   ...GroupChange.fields
 })
 
+export const ReplicaUsage = Schema.Struct({
+  name: Schema.String,
+  databaseBytes: Bytes,
+  memoryBytes: Bytes,
+  connections: Schema.optional(Schema.Natural),
+  logFile: Text
+})
+
 /** One group, as the coordinator sees it. */
 export const GroupRecord = Schema.Struct({
   group: Schema.String,
@@ -166,15 +174,7 @@ export const GroupRecord = Schema.Struct({
       /** Who may connect, and what the group's clients can reach. */
       access: Schema.Array(Schema.String),
       findings: Schema.Array(Schema.Struct({ code: Schema.String, level: Schema.String, summary: Schema.String })),
-      replicas: Schema.Array(
-        Schema.Struct({
-          name: Schema.String,
-          databaseBytes: Bytes,
-          memoryBytes: Bytes,
-          connections: Schema.optional(Schema.Natural),
-          logFile: Text
-        })
-      )
+      replicas: Schema.Array(ReplicaUsage)
     })
   ),
   /** How many respond. */
@@ -270,7 +270,6 @@ export const BackupReport = Schema.Struct({
   ...ListedBackup.fields
 })
 
-/** The backups of all groups that have had this name, newest first. */
 /** A backup that a node is taking. It is `waiting` for another backup, or for its replica to catch up. */
 export const RunningBackup = Schema.Struct({
   node: Schema.String,
@@ -278,6 +277,7 @@ export const RunningBackup = Schema.Struct({
   writtenBytes: Schema.Finite
 })
 
+/** The backups of all groups that have had this name, newest first. */
 export const BackupListReport = Schema.Struct({
   schema: Schema.Literal("group-backups/v1"),
   group: Schema.String,

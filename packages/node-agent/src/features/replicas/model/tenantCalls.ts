@@ -2,7 +2,8 @@
 import { PeerCall } from "@coterie/membership"
 import { Schema } from "effect"
 
-import { Names, Text } from "./records.ts"
+import { Names } from "./records.ts"
+import { ReplicaUsage } from "./responses.ts"
 
 export const TenantFacts = Schema.Struct({
   /** Undefined if the node lacks the profile. */
@@ -14,15 +15,7 @@ export const TenantFacts = Schema.Struct({
       formerFiles: Schema.optional(Names)
     })
   ),
-  replicas: Schema.Array(
-    Schema.Struct({
-      name: Schema.String,
-      databaseBytes: Schema.optional(Schema.Finite),
-      memoryBytes: Schema.optional(Schema.Finite),
-      connections: Schema.optional(Schema.Natural),
-      logFile: Text
-    })
-  )
+  replicas: Schema.Array(ReplicaUsage)
 })
 export type TenantFacts = typeof TenantFacts.Type
 

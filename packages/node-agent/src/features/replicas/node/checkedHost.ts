@@ -33,6 +33,12 @@ const Disk = Schema.Struct({ totalBytes: Bytes.check(Schema.isGreaterThan(0)), f
 const lenient = <A>(schema: Schema.Codec<A, unknown>) =>
   Schema.optional(schema).pipe(Schema.catchDecoding(() => Effect.succeedNone))
 
+const eachOnce = (names: ReadonlyArray<string>): string | undefined => {
+  const seen = new Set<string>()
+  const twice = names.find((one) => seen.size === seen.add(one).size)
+  return twice === undefined ? undefined : `${twice} is listed twice`
+}
+
 const Listed = Schema.Array(
   Schema.Struct({
     ...replicaFields,
@@ -58,20 +64,12 @@ const Listed = Schema.Array(
     load: Schema.optional(Load),
     sizeBytes: Schema.optional(Bytes)
   })
-).check(
-  Schema.makeFilter((replicas) => {
-    const twice = repeated(replicas.map((replica) => `${replica.name} of ${replica.group}`))
-    return twice === undefined ? undefined : `${twice} is listed twice`
-  })
-)
+).check(Schema.makeFilter((replicas) => eachOnce(replicas.map((replica) => `${replica.name} of ${replica.group}`))))
 export type Listed = typeof Listed.Type
 
 /** A wrong number concerns only its own group, so it is judged later. */
 const Wanted = Schema.Array(Schema.Struct({ group: name(128), replicas: Schema.Number })).check(
-  Schema.makeFilter((groups) => {
-    const twice = repeated(groups.map(({ group }) => group))
-    return twice === undefined ? undefined : `${twice} is listed twice`
-  })
+  Schema.makeFilter((groups) => eachOnce(groups.map(({ group }) => group)))
 )
 
 const Cpu = Schema.UndefinedOr(Schema.Finite.check(Schema.isBetween({ minimum: 0, maximum: 1 })))
@@ -124,11 +122,6 @@ const BackupStatus = Schema.Struct({
 })
 
 const noFounder = { found: () => Promise.reject(new Error("its host cannot found a group")) }
-
-const repeated = (names: ReadonlyArray<string>): string | undefined => {
-  const seen = new Set<string>()
-  return names.find((one) => seen.size === seen.add(one).size)
-}
 
 /** A call that has timed out may still be at work. Its group stays locked until it ends, or for this many timeouts. */
 const timeoutsLocked = 4

@@ -4,7 +4,7 @@ import { Effect } from "effect"
 
 import { hideValues } from "../../../core/hideValues.ts"
 import type { OpenEngine } from "../../../runtime/engines/OpenEngines.ts"
-import { keyOf, type Named } from "../model/core/Named.ts"
+import { isSame, keyOf, type Named, without } from "../model/core/Named.ts"
 import type { HostCommand } from "../model/nodeCalls.ts"
 import type { ReplicaSettings, StartRecord } from "../model/records.ts"
 import type { CheckedHost, Listed } from "./checkedHost.ts"
@@ -25,7 +25,7 @@ export type KeptSettings = ReturnType<typeof keepSettings>
 export const keepSettings = ({ engine, host, store }: Parts) => {
   /** The starts in a row after which a replica was not seen to work. */
   const attempts = new Map<string, { readonly role: string; readonly count: number; readonly at: number }>()
-  const recordOf = (replica: Named) => store.starts().find((one) => keyOf(one) === keyOf(replica))
+  const recordOf = (replica: Named) => store.starts().find(isSame(replica))
   return {
     /** Stores the flags, and returns what `start` of the host needs. */
     planStart: Effect.fnUntraced(function* (
@@ -43,7 +43,7 @@ export const keepSettings = ({ engine, host, store }: Parts) => {
         role
       })
       yield* store.admit(token, ({ starts = [] }) => ({
-        starts: [...starts.filter((one) => keyOf(one) !== keyOf(own)), record]
+        starts: [...without(starts, own), record]
       }))
       attempts.set(keyOf(own), { role, count: exits + 1, at: yield* monotonicMillis })
       return {

@@ -7,7 +7,7 @@ import { isOnlyVoter } from "../model/core/identity.ts"
 import { decodeLocalStates, saysForget } from "../model/core/lifecycle/codec.ts"
 import { isBarred } from "../model/core/lifecycle/mayServe.ts"
 import { afterAssignment, afterView } from "../model/core/lifecycle/updateRecord.ts"
-import { keyOf, type Named } from "../model/core/Named.ts"
+import { isSame, keyOf, type Named } from "../model/core/Named.ts"
 import type { LocalView } from "../model/nodeCalls.ts"
 import type { Assignment, Records } from "../model/records.ts"
 import type { ReplicaStore } from "./ReplicaStore.ts"
@@ -44,7 +44,7 @@ export const makeOwnRecords = Effect.fnUntraced(function* ({ keepsRecords, store
     }),
     isBarredNow: Effect.fnUntraced(function* (replica: Named) {
       yield* views.read(replica.group)
-      const record = store.records().records?.find((one) => keyOf(one) === keyOf(replica))
+      const record = store.records().records?.find(isSame(replica))
       const view = views.of(replica)
       return isBarred(record && view ? afterView(record, view) : record)
     })

@@ -51,17 +51,16 @@ const nearLimit = rule({
   }
 })
 
-const expiryOf = ({ registered, replicas }: CoordinatedGroup) =>
-  replicas.find(
-    ({ caExpiry, tenancy }) => caExpiry !== undefined && tenancy?.clientCa === registered?.tenancy?.clientCa
-  )?.caExpiry
+/** What the hosts say about the group's current CA. */
+const aboutCa = (fact: "caExpiry" | "caProblem", { registered, replicas }: CoordinatedGroup) =>
+  replicas.find((one) => one[fact] !== undefined && one.tenancy?.clientCa === registered?.tenancy?.clientCa)?.[fact]
 
 const caExpires = rule({
   code: "replicas.clientCaExpires",
   level: "note",
   atStop: "tolerated",
-  detect: eachThat((group) => expiryOf(group) !== undefined),
-  summary: ({ status, subject }) => `a CA of ${subject} is valid only until ${expiryOf(status)}`,
+  detect: eachThat((group) => aboutCa("caExpiry", group) !== undefined),
+  summary: ({ status, subject }) => `a CA of ${subject} is valid only until ${aboutCa("caExpiry", status)}`,
   remedy: ({ status }) => `replace it with ${shellLine(["coterie", "group", "set", status.group])} --client-ca FILE`,
   page: {
     meaning: "Once the CA has expired, the group refuses its tenant's clients.",
@@ -70,17 +69,12 @@ const caExpires = rule({
   }
 })
 
-const harmOf = ({ registered, replicas }: CoordinatedGroup) =>
-  replicas.find(
-    ({ caProblem, tenancy }) => caProblem !== undefined && tenancy?.clientCa === registered?.tenancy?.clientCa
-  )?.caProblem
-
 const caUnsafe = rule({
   code: "replicas.clientCaUnsafe",
   level: "problem",
   atStop: "tolerated",
-  detect: eachThat((group) => harmOf(group) !== undefined),
-  summary: ({ status, subject }) => `in ${subject}, ${harmOf(status)}`,
+  detect: eachThat((group) => aboutCa("caProblem", group) !== undefined),
+  summary: ({ status, subject }) => `in ${subject}, ${aboutCa("caProblem", status)}`,
   remedy: ({ status }) =>
     `give the group another CA with ${shellLine(["coterie", "group", "set", status.group])} --client-ca FILE`,
   page: {
