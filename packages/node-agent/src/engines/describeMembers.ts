@@ -4,6 +4,7 @@ import type { EngineMember, ReplicaCopy, ReplicaGroup, SilenceCause } from "@cot
 import type { Paint } from "../cli/print/output.ts"
 import { tableLines } from "../cli/print/table.ts"
 import { shortBytes, sizeOf } from "../core/shortBytes.ts"
+import { replicasByMember } from "./core/survival.ts"
 
 /** A column of the table, by its heading. One without any cell is left out. */
 export type MemberColumns = Readonly<Record<string, (member: EngineMember) => string | undefined>>
@@ -55,10 +56,7 @@ export const groupCounts = (groups: ReadonlyArray<ReplicaGroup>): MemberColumns 
   const led = Map.groupBy(groups, ({ leader }) => leader)
   // A vote has no leader.
   const count = groups.filter(({ rule }) => rule !== "vote").length
-  const held = Map.groupBy(
-    groups.flatMap(({ copies }) => copies),
-    ({ member }) => member
-  )
+  const held = replicasByMember(groups)
   return {
     LEADS: ({ name }) => (count === 0 ? undefined : `${led.get(name)?.length ?? 0} of ${count}`),
     COPIES: ({ name }) =>

@@ -1,5 +1,5 @@
 /** What the rules of every engine know: the reading, and what follows from it. */
-import type { EngineReading, Finding, ReplicaGroup } from "@coterie/election"
+import type { EngineMember, EngineReading, Finding, ReplicaGroup } from "@coterie/election"
 
 import { type FailureDomain, isPartialView } from "./survival.ts"
 
@@ -52,11 +52,7 @@ export const sharedFacts = (
     ...options,
     reading,
     groups: isPartialView({ ...reading, findings: shown }) ? [] : groups,
-    unreachable: new Set(
-      members.flatMap(({ isOutOfReach, name, silence }) =>
-        silence === undefined || isOutOfReach === true ? [] : [name]
-      )
-    ),
+    unreachable: unreachableAmong(members),
     unlinked: new Set(
       findings.flatMap((one) =>
         one.impairs === "link" && one.level !== "note" && one.members.length === 1 ? one.members : []
@@ -65,3 +61,9 @@ export const sharedFacts = (
     failing: outages.length === 0 ? undefined : new Set(outages.flatMap((outage) => outage.members))
   }
 }
+
+/** The members that give no answer, unless the fault is on the way from here. */
+export const unreachableAmong = (members: ReadonlyArray<EngineMember>): ReadonlySet<string> =>
+  new Set(
+    members.flatMap(({ isOutOfReach, name, silence }) => (silence === undefined || isOutOfReach === true ? [] : name))
+  )

@@ -3,7 +3,7 @@ import type { EngineMember, EngineReading, Finding, ReplicaCopy, ReplicaGroup } 
 import { fewOf } from "@coterie/election/rules"
 
 import { absence } from "./absence.ts"
-import { groupNames, isDirect, survives } from "./survival.ts"
+import { asIfHealthy, groupNames, isDirect, survives } from "./survival.ts"
 import { asReason } from "./waivers.ts"
 
 /** An engine may promote a replica that lacks writes, or whose state we could not read. */
@@ -13,7 +13,9 @@ export const stoppages = (
   gone: ReadonlySet<string>
 ): ReadonlyArray<string> => {
   const byOutcome = Map.groupBy(groups, (group) => {
-    const copies = group.copies.map((replica) => (replica.state === "down" ? replica : asCurrent(replica)))
+    const copies = group.copies.map((replica): ReplicaCopy =>
+      replica.state === "down" ? replica : { ...replica, state: "current" }
+    )
     if (!survives({ ...group, copies }, gone)) return "would stop"
     if (group.rule === "promotion") return "may stop, or lose writes"
     // A replica that is cut off from this leader may follow the next one.
@@ -100,7 +102,7 @@ export const impairedReplicas = (
 /** Names the members that would have kept these groups going, or else what the groups would lack. */
 const whyStopped = (reading: EngineReading, groups: ReadonlyArray<ReplicaGroup>, gone: ReadonlySet<string>): string => {
   const down = groups
-    .filter((group) => survives({ ...group, copies: group.copies.map(asCurrent) }, gone))
+    .filter((group) => survives(asIfHealthy(group), gone))
     .flatMap(({ copies, copiesMin = 1 }) =>
       copies.filter(({ canLead, member, state }) => state === "down" && !gone.has(member) && (canLead || copiesMin > 1))
     )
@@ -109,7 +111,7 @@ const whyStopped = (reading: EngineReading, groups: ReadonlyArray<ReplicaGroup>,
   const isChained = groups.some((group) => group.copies.some((replica) => !isDirect(group, replica)))
   if (needed > 1)
     return `, because the engine is set to refuse writes with fewer than ${needed} copies${isChained ? ", and the replica of a replica does not count" : ""}`
-  if (groups.some((group) => survives({ ...group, copies: group.copies.map(asCurrent) }, gone))) return ""
+  if (groups.some((group) => survives(asIfHealthy(group), gone))) return ""
   if (groups.every(({ copies }) => copies.every(({ member }) => gone.has(member))))
     return groups.every(({ rule }) => rule === "vote")
       ? ", because no other member votes"
@@ -117,8 +119,6 @@ const whyStopped = (reading: EngineReading, groups: ReadonlyArray<ReplicaGroup>,
   if (groups.every(({ rule }) => rule === "promotion")) return ", because no replica can take over"
   return groups.every(({ rule }) => rule !== "promotion") ? ", because no majority would remain" : ""
 }
-
-const asCurrent = (replica: ReplicaCopy): ReplicaCopy => ({ ...replica, state: "current" })
 
 type Complaints = Readonly<Partial<Record<ReplicaCopy["state"], (member: string, groups: string) => string>>>
 

@@ -38,6 +38,24 @@ export const votersOf = <Replica extends ReplicaCopy>({
   readonly copies: ReadonlyArray<Replica>
 }): ReadonlyArray<Replica> => copies.filter(({ canLead }) => canLead)
 
+/** The replicas of all these groups, by the member that holds them. */
+export const replicasByMember = <Replica extends ReplicaCopy>(
+  groups: ReadonlyArray<{ readonly copies: ReadonlyArray<Replica> }>
+): ReadonlyMap<string, ReadonlyArray<Replica>> =>
+  Map.groupBy(
+    groups.flatMap(({ copies }) => copies),
+    ({ member }) => member
+  )
+
+/** A vote never has a leader, so it lacks none. */
+export const lacksLeader = ({ leader, rule }: ReplicaGroup): boolean => leader === undefined && rule !== "vote"
+
+/** The group as if all its replicas were up and had caught up. */
+export const asIfHealthy = (group: ReplicaGroup): ReplicaGroup => ({
+  ...group,
+  copies: group.copies.map((replica) => ({ ...replica, state: "current" }))
+})
+
 /**
  * Whether a replica counts towards a quorum. A replica of unknown state counts while the group has a leader, which
  * proves a majority.

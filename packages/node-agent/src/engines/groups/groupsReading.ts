@@ -9,11 +9,12 @@ import { hostOf } from "../../core/hostOf.ts"
 import { sentencesOf } from "../../core/sentencesOf.ts"
 import type { GroupsSeen } from "../core/chooseReadings.ts"
 import { diagnose } from "../core/diagnose.ts"
+import { replicasByMember } from "../core/survival.ts"
 import type { ClusterView, PollSource } from "../EngineHealth.ts"
 import { type PolledGroup, type PolledReplica, replicaKey } from "./core/polledGroups.ts"
 
 export const groupsReading = (groups: ReadonlyArray<PolledGroup>): EngineReading => ({
-  members: [...replicasById(groups)].map(([name, replicas]) => memberOf(name, replicas)),
+  members: [...replicasByMember(groups)].map(([name, replicas]) => memberOf(name, replicas)),
   // A reading has terms only for engines that promote.
   groups: groups.filter(({ copies }) => copies.length > 0).map(({ term: _term, ...group }) => group),
   findings: [],
@@ -21,7 +22,7 @@ export const groupsReading = (groups: ReadonlyArray<PolledGroup>): EngineReading
 })
 
 const uncheckedOf = (groups: ReadonlyArray<PolledGroup>): ReadonlyArray<Unchecked> => {
-  const hidden = [...replicasById(groups)]
+  const hidden = [...replicasByMember(groups)]
     .filter(([, replicas]) => replicas.every(({ state }) => state === "unknown"))
     .map(([id]) => id)
   const what = `whether ${fewOf(hidden)} ${hidden.length === 1 ? "answers" : "answer"}`
@@ -42,12 +43,6 @@ const uncheckedOf = (groups: ReadonlyArray<PolledGroup>): ReadonlyArray<Unchecke
 /** The problems that the shared rules find in these groups alone, one sentence each. */
 export const judgeGroups = (groups: ReadonlyArray<PolledGroup>, muted: ReadonlyArray<string>): ReadonlyArray<string> =>
   sentencesOf(diagnose(groupsReading(groups), { muted }).findings).problems
-
-const replicasById = (groups: ReadonlyArray<PolledGroup>) =>
-  Map.groupBy(
-    groups.flatMap(({ copies }) => copies),
-    ({ member }) => member
-  )
 
 const memberOf = (name: string, replicas: ReadonlyArray<PolledReplica>): EngineMember => {
   const down = replicas.find(({ state }) => state === "down")
@@ -89,7 +84,7 @@ export const groupsByEngine = (
     return {
       name: engine?.name ?? "",
       reading: groupsReading(views),
-      agents: new Map([...replicasById(views)].map(([id, replicas]) => [id, agentsOf(id, replicas)])),
+      agents: new Map([...replicasByMember(views)].map(([id, replicas]) => [id, agentsOf(id, replicas)])),
       alarms,
       hasFailedHere:
         engine !== undefined &&

@@ -9,6 +9,7 @@ import type { Paint } from "../../cli/print/output.ts"
 import { tableLines } from "../../cli/print/table.ts"
 import { shortMillis } from "../../core/shortDuration.ts"
 import type { CheckedGroup } from "../../direct/survey/CheckedGroup.ts"
+import { lacksLeader, replicasByMember } from "../../engines/core/survival.ts"
 import { describeMembers, groupCounts, type MemberColumns, stateOf } from "../../engines/describeMembers.ts"
 
 /** NATS may have thousands, and one server that is down affects them all. */
@@ -53,10 +54,7 @@ export const describeTables = (
 
 /** For members that have a role of their own: the state of each one's replica or vote, and the worst if it has several. */
 const stateColumn = (groups: ReadonlyArray<ReplicaGroup>): MemberColumns => {
-  const held = Map.groupBy(
-    groups.flatMap(({ copies }) => copies),
-    ({ member }) => member
-  )
+  const held = replicasByMember(groups)
   return {
     STATE: ({ name }) => {
       const copies = held.get(name) ?? []
@@ -84,8 +82,6 @@ const partIn = ({ copies, leader, rule }: ReplicaGroup, lagOf: (name: string) =>
     }
   }
 }
-
-const lacksLeader = ({ leader, rule }: ReplicaGroup): boolean => leader === undefined && rule !== "vote"
 
 const failing = ({ copies }: ReplicaGroup) => copies.filter(({ state }) => state !== "current" && state !== "unknown")
 

@@ -4,6 +4,7 @@ import type { EngineMember, Finding } from "@coterie/election"
 import { noteLines, problemLines } from "../../cli/print/describeProblems.ts"
 import { gauges, type PluginResult, pluginResult, type Sample } from "../../cli/print/monitoringFormats.ts"
 import { plain } from "../../cli/print/output.ts"
+import { answering } from "../../direct/survey/core/expectations.ts"
 import type { CheckReport } from "./CheckReport.ts"
 import { type CheckView, headline } from "./describeCheck.ts"
 
@@ -11,9 +12,6 @@ const levels = ["outage", "problem", "note"] as const
 
 const countOf = (findings: ReadonlyArray<Finding>, wanted: Finding["level"]): number =>
   findings.filter(({ level }) => level === wanted).length
-
-const answering = (members: ReadonlyArray<EngineMember>): number =>
-  members.filter(({ silence }) => silence === undefined).length
 
 /** An outage is critical, any other problem is a warning, and an open verdict is unknown. */
 export const nagiosReport = (report: CheckReport, view: CheckView): PluginResult => {

@@ -3,6 +3,8 @@ import { type EngineReading, type Finding, silenceOf } from "@coterie/election"
 import { applyRules } from "@coterie/election/rules"
 
 import { colocatedMember } from "../../core/colocatedMember.ts"
+import { unreachableAmong } from "../../engines/core/sharedFacts.ts"
+import { lacksLeader } from "../../engines/core/survival.ts"
 import type { ClusterView } from "../../engines/EngineHealth.ts"
 import { hasProblem } from "../../engines/groups/core/polledGroups.ts"
 import type { AgentObservation } from "../../engines/groups/Observation.ts"
@@ -42,7 +44,7 @@ export const checkAgents = (
     [...replicas.values()].filter(
       ({ address, member: id }) => known.includes(id) || agentBeside({ id, address })?.id === agent
     )
-  const unreachable = unreachableIn(readings)
+  const unreachable = unreachableAmong(readings.flatMap(({ members }) => members))
   const mutedUnreachable = new Set(muted.flatMap(({ cause, members }) => (cause === undefined ? [] : members)))
   const isFailing = unreachable.size > 0 || readings.some(hasFailingGroup)
 
@@ -92,19 +94,8 @@ export const checkAgents = (
   }
 }
 
-const unreachableIn = (readings: ReadonlyArray<EngineReading>): ReadonlySet<string> =>
-  new Set(
-    readings
-      .flatMap(({ members }) => members)
-      .filter(({ isOutOfReach, silence }) => silence !== undefined && isOutOfReach !== true)
-      .map(({ name }) => name)
-  )
-
 const hasFailingGroup = ({ groups }: EngineReading): boolean =>
-  groups.some(
-    ({ copies, leader, rule }) =>
-      (leader === undefined && rule !== "vote") || copies.some(({ state }) => state === "down" || state === "cutOff")
-  )
+  groups.some((group) => lacksLeader(group) || group.copies.some(({ state }) => state === "down" || state === "cutOff"))
 
 /** Wrong credentials and certificates are reported even if the node seems unreachable, because it may well be running. */
 const unreadBy = (

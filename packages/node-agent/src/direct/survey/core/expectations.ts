@@ -60,7 +60,8 @@ const otherCluster = rule({
   }
 })
 
-const answering = (members: ReadonlyArray<EngineMember>): number =>
+/** How many of the members answer. */
+export const answering = (members: ReadonlyArray<EngineMember>): number =>
   members.filter(({ silence }) => silence === undefined).length
 
 const tooFewMembers = rule({

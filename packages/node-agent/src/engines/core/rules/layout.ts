@@ -6,7 +6,7 @@ import type { EngineReading, ReplicaGroup } from "@coterie/election"
 import { quorumSize, rule } from "@coterie/election/rules"
 
 import type { SharedFacts } from "../sharedFacts.ts"
-import { type FailureDomain, failureDomains, groupNames, lossOf, placeOf, votersOf } from "../survival.ts"
+import { asIfHealthy, type FailureDomain, failureDomains, groupNames, lossOf, placeOf, votersOf } from "../survival.ts"
 
 /**
  * The domains whose loss would stop groups that could, or could not, be arranged better. It judges the layout, as if
@@ -78,11 +78,6 @@ const singlePointOfFailure = (kind: FailureDomain["kind"]) =>
   })
 
 export const layoutRules = [badLayout, singlePointOfFailure].flatMap((ruleFor) => [ruleFor("host"), ruleFor("zone")])
-
-const asIfHealthy = (group: ReplicaGroup): ReplicaGroup => ({
-  ...group,
-  copies: group.copies.map((replica) => ({ ...replica, state: "current" }))
-})
 
 const describeLoss = (
   { members }: EngineReading,

@@ -2,7 +2,7 @@
 import { Effect, Metric } from "effect"
 
 import { countVoters } from "../../../engines/core/survival.ts"
-import { leaderOf, type PolledGroup } from "../../../engines/groups/core/polledGroups.ts"
+import { hasProblem, leaderOf, type PolledGroup } from "../../../engines/groups/core/polledGroups.ts"
 import type { AgentObservation } from "../../../engines/groups/Observation.ts"
 
 const engineUp = Metric.gauge("store_engine_up", {
@@ -34,8 +34,7 @@ export const makeGroupMetrics = () => {
   let lastLeaders = new Map<string, string | undefined>()
   return Effect.fnUntraced(function* (own: AgentObservation | undefined, groups: ReadonlyArray<PolledGroup>) {
     if (own === undefined || (own.groups.length === 0 && own.trouble === undefined)) return
-    const isUp = own.trouble === undefined && own.groups.every(({ trouble }) => trouble === undefined)
-    yield* Metric.update(engineUp, isUp ? 1 : 0)
+    yield* Metric.update(engineUp, hasProblem(own) ? 0 : 1)
     yield* Metric.update(allGroups, groups.length)
     yield* Metric.update(leaderless, groups.filter(({ leader }) => leader === undefined).length)
     yield* Metric.update(atRisk, groups.filter(isAtRisk).length)
