@@ -24,7 +24,7 @@ export interface Surroundings {
   readonly decisions: Overrides["Service"] | undefined
   readonly election: Election["Service"] | undefined
   readonly history: LeaderHistory
-  readonly locality: LeaderLocality["Service"] | undefined
+  readonly locality: LeaderLocality["Service"]
   readonly poll: Effect.Effect<ClusterView>
 }
 
@@ -78,13 +78,13 @@ const followPlans = Effect.fnUntraced(function* (
   maxDetour: Duration.Duration | undefined
 ) {
   const { calls, decisions, election, locality } = surroundings
-  if (locality === undefined || maxDetour === undefined || election === undefined) return
+  if (maxDetour === undefined || election === undefined) return
   let current: typeof Plan.Type = null
   const here = () => Effect.sync(() => current)
   yield* planCall.serve(calls, here)
   const askForPlan = askLeader(planCall, { election, calls, here })
   const loop = Effect.ensuring(
-    makePlans(surroundings, locality, Duration.toMillis(maxDetour), (plan) => void (current = plan)),
+    makePlans(surroundings, Duration.toMillis(maxDetour), (plan) => void (current = plan)),
     Effect.sync(() => void (current = null))
   )
   yield* Effect.forkScoped(Effect.provideService(onAnyLeader(campaign(loop)), Election, election))
@@ -133,8 +133,7 @@ const versionsOf = (decisions: Surroundings["decisions"]) =>
  * cannot be read.
  */
 const makePlans = (
-  { decisions, history, poll }: Surroundings,
-  locality: LeaderLocality["Service"],
+  { decisions, history, locality, poll }: Surroundings,
   maxDetour: number,
   publish: (plan: typeof Plan.Type) => void
 ) =>

@@ -19,16 +19,14 @@ export interface WantedLeaders {
 
 /** Passes both on until the scope closes. */
 export const makeWantedLeaders = Effect.fnUntraced(function* (
-  locality: LeaderLocality["Service"] | undefined,
+  locality: LeaderLocality["Service"],
   decisions: Overrides["Service"] | undefined
 ) {
   let planned: Wanted = new Map()
   let kept: Wanted = new Map()
   let detour: Duration.Input = Duration.zero
-  const tell = Effect.suspend(
-    () => locality?.wantLeaders(new Map([...planned, ...kept]), detour, new Set(kept.keys())) ?? Effect.void
-  )
-  if (decisions !== undefined && locality !== undefined) {
+  const tell = Effect.suspend(() => locality.wantLeaders(new Map([...planned, ...kept]), detour, new Set(kept.keys())))
+  if (decisions !== undefined) {
     let pins: ReadonlyArray<Pin> = []
     const followPins = Effect.flatMap(locality.latest, (latest) => {
       const before = kept
