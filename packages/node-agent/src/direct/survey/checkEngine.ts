@@ -1,11 +1,12 @@
 /** Reads an engine without an agent, and diagnoses it. */
-import type { EngineReading } from "@coterie/election"
 import { DateTime, Effect } from "effect"
 
 import { version } from "../../version.ts"
 import type { Contact } from "../contact/Contact.ts"
 import { openNode } from "../contact/openNode.ts"
+import type { Endpoints } from "../contact/readEndpoints.ts"
 import { judgePolls } from "./judgePolls.ts"
+import { probeAddresses } from "./probeAddresses.ts"
 import { type Recording, recordingFormat } from "./Recording.ts"
 import { takePolls } from "./takePolls.ts"
 
@@ -18,13 +19,17 @@ export interface CheckOptions {
   readonly keepsAnswers?: boolean | undefined
 }
 
-/** Asks all members, with their data and certificates. The session stays open until the scope closes. */
+/**
+ * Asks all members, with their data and certificates, and tries the other `endpoints`. The session stays open until the
+ * scope closes.
+ */
 export const checkEngine = Effect.fnUntraced(function* (
   contact: Contact,
   checking: CheckOptions = {},
-  findUnanswered?: (reading: EngineReading) => Effect.Effect<Recording["unanswered"]>
+  endpoints?: Endpoints
 ) {
   const { access, kind, url } = contact
+  const findUnanswered = endpoints && (yield* probeAddresses(endpoints, contact))
   const time = DateTime.formatIso(yield* DateTime.now)
   const session = yield* openNode(contact, url)
   const hasSystemLogin = access.system === undefined ? undefined : true

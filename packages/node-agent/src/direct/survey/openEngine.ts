@@ -21,7 +21,6 @@ import { openNode } from "../contact/openNode.ts"
 import { readEndpoints } from "../contact/readEndpoints.ts"
 import { checkEngine } from "./checkEngine.ts"
 import { judgePolls } from "./judgePolls.ts"
-import { probeAddresses } from "./probeAddresses.ts"
 import type { StrayAddress } from "./Recording.ts"
 import { takePolls } from "./takePolls.ts"
 
@@ -36,12 +35,8 @@ export const openEngine = Effect.fnUntraced(function* (features: ReadonlyArray<F
       detail: "-c and the flags for the engine's credentials require --engine ADDRESS or --no-agent"
     })
   const { endpoints } = yield* readEndpoints(features, flags)
-  const { contact, judgement, recording, session } = yield* atAnyMember(
-    endpoints,
-    Effect.fnUntraced(function* (found: Contact) {
-      const findUnanswered = yield* probeAddresses(endpoints, found)
-      return { ...(yield* checkEngine(found, {}, findUnanswered)), contact: found }
-    })
+  const { contact, judgement, recording, session } = yield* atAnyMember(endpoints, (found) =>
+    Effect.map(checkEngine(found, {}, endpoints), (result) => ({ ...result, contact: found }))
   )
   for (const remark of contact.remarks) yield* note(printable(`coterie: ${remark}`))
   const source = { kind: contact.kind, url: contact.url, hasSystemLogin: recording.hasSystemLogin }

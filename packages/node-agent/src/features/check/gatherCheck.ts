@@ -10,7 +10,6 @@ import type { Endpoints } from "../../direct/contact/readEndpoints.ts"
 import { tooSlow } from "../../direct/contact/tooSlow.ts"
 import { checkEngine, type CheckOptions } from "../../direct/survey/checkEngine.ts"
 import { type Judgement, type JudgeOptions, judgePolls } from "../../direct/survey/judgePolls.ts"
-import { probeAddresses } from "../../direct/survey/probeAddresses.ts"
 import type { Poll, Recording } from "../../direct/survey/Recording.ts"
 import type { EngineKind } from "../../engines/EngineKind.ts"
 import type { CheckSection } from "../../engines/EngineSession.ts"
@@ -44,8 +43,7 @@ export const checkLive = Effect.fnUntraced(function* (endpoints: Endpoints, opti
 
 const checkAt = Effect.fnUntraced(function* (endpoints: Endpoints, contact: Contact, options: CheckOptions) {
   const { kind, remarks } = contact
-  const findUnanswered = yield* probeAddresses(endpoints, contact)
-  const { judgement, recording, session } = yield* checkEngine(contact, options, findUnanswered)
+  const { judgement, recording, session } = yield* checkEngine(contact, options, endpoints)
   const { diagnosis } = judgement
   const hasOutage = [...diagnosis.findings, ...diagnosis.muted].some(({ level }) => level === "outage")
   const section = yield* session.measure?.({ hasOutage, timeout: yield* timeLeft(contact) }) ?? Effect.undefined
