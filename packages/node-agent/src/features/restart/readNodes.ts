@@ -4,7 +4,7 @@ import { Membership, monotonicMillis } from "@coterie/membership"
 import { Duration, Effect, Ref } from "effect"
 
 import { CurrentConfig } from "../../config/CurrentConfig.ts"
-import { noServer, serverLabel } from "../../core/labels.ts"
+import { hasServer } from "../../core/labels.ts"
 import type { NamedReading } from "../../engines/core/chooseReadings.ts"
 import { titleOf } from "../../engines/core/leadership.ts"
 import { EngineHealth } from "../../engines/EngineHealth.ts"
@@ -97,6 +97,6 @@ const readAgents = Effect.gen(function* () {
       id,
       isLeader: leadership?.leader === id,
       isSettled: nowMillis - sinceMillis >= settleMillis,
-      isDrainable: (metadata[serverLabel] ?? noServer) === noServer
+      isDrainable: !hasServer({ metadata })
     }))
 })

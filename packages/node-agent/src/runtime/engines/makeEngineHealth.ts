@@ -4,7 +4,7 @@ import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
 import { refuseUnknown } from "@coterie/membership/internal/options"
 import { Effect, Hash, Latch } from "effect"
 
-import { noServer, serverLabel } from "../../core/labels.ts"
+import { hasServer } from "../../core/labels.ts"
 import { agentsBeside, withAgents } from "../../engines/core/agentsBeside.ts"
 import { chooseReadings, type ChosenReading, lendersFor, type NamedReading } from "../../engines/core/chooseReadings.ts"
 import type { EngineHealth, EngineReport, Freshness, PollSource, ReadingQuery } from "../../engines/EngineHealth.ts"
@@ -72,8 +72,7 @@ export const makeEngineHealth = Effect.gen(function* () {
         )
       : Effect.all([isThorough ? shared.thorough : shared.own, polled(pollAge)], { concurrency: 2 })
     const peers = yield* peersWith(peersAgeMillis, isThorough)
-    const withServer =
-      own.length > 0 ? [] : peers.members.filter(({ metadata }) => (metadata[serverLabel] ?? noServer) !== noServer)
+    const withServer = own.length > 0 ? [] : peers.members.filter(hasServer)
     const borrowed = yield* borrow([...lendersFor(own, seen), ...withServer.map(({ id }) => id)], peers)
     const isFirstHand = ({ name, reading }: NamedReading) =>
       readers.get(name)?.readThoroughly !== undefined &&

@@ -6,7 +6,7 @@ import { Duration, Effect, Ref, Schedule } from "effect"
 import { forwardTo } from "../../../api/forward.ts"
 import { jsonAnswer } from "../../../api/jsonAnswer.ts"
 import { leaderUnavailable, MutationRefused, NotThere } from "../../../api/problems.ts"
-import { noServer, serverLabel } from "../../../core/labels.ts"
+import { hasServer } from "../../../core/labels.ts"
 import { memberCalled } from "../../../engines/core/mayLead.ts"
 import { polledGroup } from "../../../engines/EngineHealth.ts"
 import { AgentElection } from "../../../runtime/election/AgentElection.ts"
@@ -30,7 +30,7 @@ const ownPrimaries = Groups.use(({ primaries }) => Ref.get(primaries))
 /** Whether this agent or another one has an engine with primaries. */
 const hasPrimaries = Effect.gen(function* () {
   if ((yield* ownPrimaries) !== undefined) return true
-  return (yield* (yield* Membership).members).some(({ metadata }) => (metadata[serverLabel] ?? noServer) !== noServer)
+  return (yield* (yield* Membership).members).some(hasServer)
 })
 
 /** Whether the name can only mean a shard. */

@@ -10,7 +10,7 @@ import type { PeerNetwork } from "../../../peers/PeerNetwork.ts"
 import { leavesItToOthers } from "../../groups/reports/mergedReports.ts"
 import { othersAnswers } from "../../groups/reports/peerAnswers.ts"
 import { DecisionsReport, ReportedDecision } from "../responses.ts"
-import { mergeDecisions } from "./mergedReports.ts"
+import { decisionsIn, mergeDecisions } from "./mergedReports.ts"
 import { decisionsReport, ownLocality } from "./reports.ts"
 
 /** How often the other agents are asked. */
@@ -79,7 +79,4 @@ const newsOfOthers = Effect.fnUntraced(function* () {
 
 const keyOf = ({ at, group, node }: ReportedDecision): string => JSON.stringify([node, group, at])
 
-const decisionsOfOthers = (limit: number) =>
-  Effect.map(askOthers(limit), ({ answers }) =>
-    answers.flatMap(({ decisions, node }) => decisions.map((decision) => ({ ...decision, node })))
-  )
+const decisionsOfOthers = (limit: number) => Effect.map(askOthers(limit), ({ answers }) => answers.flatMap(decisionsIn))

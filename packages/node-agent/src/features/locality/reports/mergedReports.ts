@@ -3,13 +3,17 @@ import { leavesItToOthers } from "../../groups/reports/mergedReports.ts"
 import type { OthersAnswers } from "../../groups/reports/peerAnswers.ts"
 import type { DecisionsReport, LocalityPlanReport } from "../responses.ts"
 
+/** The report's decisions, each with the node that made it. */
+export const decisionsIn = ({ decisions, node }: DecisionsReport) =>
+  decisions.map((decision) => ({ ...decision, node }))
+
 /** The latest `limit` decisions of all, oldest first. */
 export const mergeDecisions = (
   own: DecisionsReport,
   { answers, missing }: OthersAnswers<DecisionsReport>,
   limit: number
 ): DecisionsReport => {
-  const all = [own, ...answers].flatMap(({ decisions, node }) => decisions.map((decision) => ({ ...decision, node })))
+  const all = [own, ...answers].flatMap(decisionsIn)
   return {
     ...own,
     decisions: (answers.length === 0 ? all : all.filter((decision) => !leavesItToOthers(decision)))
