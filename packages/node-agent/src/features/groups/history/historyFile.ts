@@ -5,6 +5,7 @@ import { monotonicMillis } from "@coterie/membership"
 import { replaceFile } from "@coterie/membership/internal/replaceFile"
 import { Clock, Duration, Effect, Queue, Schema } from "effect"
 
+import { ifMissing } from "../../../system/attempt.ts"
 import type { DatedChange } from "../core/changeLog.ts"
 import { LeaderChange } from "./LeaderChange.ts"
 
@@ -34,7 +35,7 @@ export interface HistoryFile {
  * the next change.
  */
 export const openHistoryFile = Effect.fnUntraced(function* (path: string) {
-  const content = yield* Effect.promise(() => readFile(path, "utf8").catch(nothingWhereMissing)).pipe(
+  const content = yield* Effect.promise(() => readFile(path, "utf8").catch(ifMissing(JSON.stringify(nothing)))).pipe(
     Effect.flatMap(decode),
     Effect.catchCause((cause) =>
       Effect.as(
@@ -80,8 +81,3 @@ export const openHistoryFile = Effect.fnUntraced(function* (path: string) {
 })
 
 const nothing: typeof Content.Type = { schema: "leaders/v1", changes: [] }
-
-const nothingWhereMissing = (cause: unknown): string => {
-  if (cause instanceof Error && "code" in cause && cause.code === "ENOENT") return JSON.stringify(nothing)
-  throw cause
-}

@@ -7,7 +7,7 @@ import type { PlacementDecision } from "@coterie/locality"
 import { Membership, monotonicMillis, PeerCalls } from "@coterie/membership"
 import { makeChangeHints } from "@coterie/membership/internal/changeHints"
 import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
-import { Duration, Effect, Option, Result } from "effect"
+import { Duration, Effect, Result } from "effect"
 
 import { CurrentConfig } from "../../../config/CurrentConfig.ts"
 import type { EngineProblem } from "../../../engines/EngineSession.ts"
@@ -145,14 +145,12 @@ const markAwake = Effect.fnUntraced(function* (
     if (replica !== undefined) failing.set(replicaKey(replica), { group: observation.group, id: replica.id })
   }
   if (failing.size === 0) return groups
-  const awake = new Set<string>()
-  yield* Effect.forEach(
-    failing,
-    ([key, { group, id }]) =>
-      Effect.map(Effect.timeoutOption(Effect.result(engine.probe(group, id)), wakeTimeout), (answer) => {
-        if (Option.isSome(answer) && Result.isSuccess(answer.value)) awake.add(key)
-      }),
-    { concurrency: "unbounded", discard: true }
+  const awake = new Map(
+    yield* Effect.filter(
+      failing,
+      ([, { group, id }]) => Effect.isSuccess(Effect.timeout(engine.probe(group, id), wakeTimeout)),
+      { concurrency: "unbounded" }
+    )
   )
   return groups.map((observation) => {
     const replica = observation.trouble && ownReplica(observation)
