@@ -4,7 +4,7 @@ import { type Member, Membership } from "@coterie/membership"
 import { Effect } from "effect"
 
 import { NotThere } from "../../api/problems.ts"
-import { noServer, serverLabel } from "../../core/labels.ts"
+import { hasServer } from "../../core/labels.ts"
 import type { Blocker } from "../../engines/MemberRemover.ts"
 import { versionLabel } from "../../peers/memberLabels.ts"
 import { PeerNetwork } from "../../peers/PeerNetwork.ts"
@@ -131,8 +131,7 @@ const resolveEngines = Effect.fnUntraced(function* (
   members: ReadonlyArray<Member>
 ) {
   const { removing } = yield* MemberDrivers
-  const hasServer = (agent?.metadata[serverLabel] ?? noServer) !== noServer
-  if (hasServer && removing.length === 0)
+  if (agent !== undefined && hasServer(agent) && removing.length === 0)
     return [{ problem: `the agent that leads lacks the backend of ${node}`, remedy: backendRemedy }]
   const { drained, drainedServers } = yield* (yield* Overrides).latest()
   const drains = drained.map((name) => ({

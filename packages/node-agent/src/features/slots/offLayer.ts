@@ -4,7 +4,7 @@ import { Effect, Layer, Option } from "effect"
 
 import { NotThere } from "../../api/problems.ts"
 import { serve, serveNotThere } from "../../api/Routes.ts"
-import { noServer, serverLabel } from "../../core/labels.ts"
+import { hasServer } from "../../core/labels.ts"
 import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
 import { pinOfSlot } from "../drain/core/pins.ts"
 import { unpin } from "../drain/decide.ts"
@@ -30,10 +30,8 @@ export const offLayer = Layer.effectDiscard(
     if ((yield* OpenEngines).all.some(promotesByRank)) return
     // A node with a Valkey server must not be taken for empty.
     const on = Effect.fnUntraced(function* (node: string) {
-      const hasServer = (yield* members).some(
-        ({ id, metadata }) => id === node && (metadata[serverLabel] ?? noServer) !== noServer
-      )
-      return hasServer ? unknownSlots(`${self} has no Valkey backend; ask ${node}'s agent`) : []
+      const isBesideServer = (yield* members).some((member) => member.id === node && hasServer(member))
+      return isBesideServer ? unknownSlots(`${self} has no Valkey backend; ask ${node}'s agent`) : []
     })
     yield* (yield* Workloads).register({ kind: "slots", isCounted: true, on })
   })
