@@ -1,14 +1,11 @@
 /** The command that restarts nodes. */
-import { Argument, Command, Flag } from "effect/cli"
+import { Command } from "effect/cli"
 
 import { withHelp } from "../../cli/help/withHelp.ts"
-import { onOff } from "../../cli/onOff.ts"
 import { changeFlags } from "../../cli/options.ts"
-import { acceptUnchecked, asking } from "../../cli/runCommand.ts"
-import { durationBetween } from "../../config/configValues.ts"
-import { engineFlags } from "../../direct/contact/flags.ts"
+import { asking } from "../../cli/runCommand.ts"
 import type { Feature } from "../../Feature.ts"
-import { waiveFlag } from "../check/ignoreFlag.ts"
+import { restartFlags } from "./flags.ts"
 
 const examples = {
   "coterie restart --engine 10.0.0.1:2379 -- ssh {host} sudo systemctl restart etcd":
@@ -22,55 +19,11 @@ const examples = {
 
 /** `coterie restart` */
 export const restartCommand = (features: ReadonlyArray<Feature>) =>
-  Command.make(
-    "restart",
-    {
-      words: Argument.String("word").pipe(
-        Argument.withMetavar("NODE... -- COMMAND"),
-        Argument.withDescription(
-          "The nodes to restart (default: all), and the command that restarts one node. The command runs on this machine, without a shell; {node}, {host}, {zone}, {port} and {agent} are filled in. On a platform, leave it out to restart the outdated replicas, or all replicas of the nodes that you name"
-        ),
-        Argument.atLeast(0)
-      ),
-      by: Flag.Literals("by", ["node", "host", "zone"]).pipe(
-        Flag.withDescription(
-          "What one run of your command stops; by default a node, but a whole host or zone if the command names only {host} or {zone}"
-        ),
-        Flag.optional
-      ),
-      allowsDowntime: onOff(
-        "allow-downtime",
-        "Accept that data with a single replica is unavailable while its node restarts"
-      ),
-      acceptsLoss: onOff("accept-loss", "Accept the loss of data whose only replica is in memory"),
-      acceptsUnchecked: acceptUnchecked,
-      acceptsUnsafeSettings: onOff(
-        "accept-unsafe-settings",
-        "Go on although a node comes back with a setting that endangers data, such as appendonly no"
-      ),
-      requiredSettings: Flag.String("require-setting").pipe(
-        Flag.withMetavar("SETTING"),
-        Flag.withDescription(
-          "Restart no other node until a node has this value again, as NODE/SETTING=VALUE; a restart with --engine prints it when it stops"
-        ),
-        Flag.atLeast(0)
-      ),
-      ignored: waiveFlag,
-      dryRun: onOff("dry-run", "Only print the order and the commands; exit code 5 if a node may not stop now"),
-      cancel: onOff("cancel", "Forget an unfinished restart, so that the next restart starts from the beginning"),
-      wait: Flag.String("wait").pipe(
-        Flag.withMetavar("DURATION"),
-        Flag.withDescription("Maximum time for each step, such as the command or catching up (default 10m)"),
-        Flag.withDefault("10m"),
-        Flag.withSchema(durationBetween("1s", "1d"))
-      ),
-      engine: engineFlags
-    },
-    (wanted) =>
-      asking(
-        () => import("./cli/restart.ts"),
-        ({ restart }) => restart(features, wanted)
-      )
+  Command.make("restart", restartFlags, (wanted) =>
+    asking(
+      () => import("./cli/restart.ts"),
+      ({ restart }) => restart(features, wanted)
+    )
   ).pipe(
     withHelp({
       description: "Restart the engine's nodes one at a time, with your command",

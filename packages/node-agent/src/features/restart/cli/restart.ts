@@ -2,13 +2,13 @@
 import { createHash } from "node:crypto"
 
 import { fewOf, listed } from "@coterie/election/rules"
-import { type Duration, Effect, Option, References, Schema, Stdio } from "effect"
+import { Effect, Option, References, Schema, Stdio } from "effect"
 
 import { orEngine } from "../../../cli/client/askAgent.ts"
 import { CliFailure, exitCode, refusedError, usageError } from "../../../cli/exit.ts"
 import { note, printReport } from "../../../cli/print/output.ts"
 import { printable } from "../../../cli/print/table.ts"
-import { type EngineFlags, wantsEngine } from "../../../direct/contact/flags.ts"
+import { wantsEngine } from "../../../direct/contact/flags.ts"
 import { waiveIgnored } from "../../../engines/core/waivers.ts"
 import type { Feature } from "../../../Feature.ts"
 import { parseRequired } from "../core/changedSettings.ts"
@@ -17,6 +17,7 @@ import { progressFor, progressOfCommand, selectNodes } from "../core/progress.ts
 import { requestOf } from "../core/requestOf.ts"
 import type { View } from "../core/RestartRequest.ts"
 import { withTenants } from "../core/withTenants.ts"
+import type { RestartArguments } from "../flags.ts"
 import { type RestartProgress, RestartReport } from "../responses.ts"
 import { type Asking, makeAgentsAccess } from "./agentsAccess.ts"
 import { askLeavingNode, askRestart } from "./askAgents.ts"
@@ -32,22 +33,6 @@ import {
 } from "./outdatedReplicas.ts"
 import { checkPlan, showPlan } from "./showPlan.ts"
 import { type Run, takeSteps } from "./takeSteps.ts"
-
-export interface RestartArguments {
-  /** The nodes, then the command. */
-  readonly words: ReadonlyArray<string>
-  readonly engine: EngineFlags
-  readonly by: Option.Option<Scope>
-  readonly allowsDowntime: boolean
-  readonly acceptsLoss: boolean
-  readonly acceptsUnchecked: boolean
-  readonly acceptsUnsafeSettings: boolean
-  readonly requiredSettings: ReadonlyArray<string>
-  readonly ignored: ReadonlyArray<string>
-  readonly dryRun: boolean
-  readonly cancel: boolean
-  readonly wait: Duration.Duration
-}
 
 const Restarted = Schema.Struct({
   schema: Schema.Literal("restarted/v1"),
