@@ -42,7 +42,10 @@ export interface Peer {
   readonly metadata: Readonly<Record<string, string>>
   /** When the peer last replied to our beat. Undefined after a failed beat, and after a change at either end. */
   readonly repliedAtMillis?: number | undefined
-  /** Whether the peer has sent us a beat since this round began. */
+  /**
+   * Whether the peer has sent us a beat since this round began, and since its last reply. Otherwise, two peers whose
+   * beats have crossed would both skip the next round.
+   */
   readonly hasBeaten?: boolean
 }
 
@@ -291,7 +294,7 @@ const heard = (state: HeartbeatState, event: Heard): Step => {
     // Otherwise one lost beat would leave this peer's calls for good with a copy of it that advertises another address.
     useLearned: before.useLearned && event.advertise !== before.configuredAddress,
     metadata: event.metadata,
-    ...(event.isReply === true ? { repliedAtMillis: event.nowMillis } : { hasBeaten: true })
+    ...(event.isReply === true ? { repliedAtMillis: event.nowMillis, hasBeaten: false } : { hasBeaten: true })
   }
   const reason = differs(before, after)
   const change: ReadonlyArray<Changed> =

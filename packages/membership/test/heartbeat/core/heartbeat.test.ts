@@ -151,6 +151,11 @@ describe("two peers that take turns", () => {
     assert.deepStrictEqual(needed([...met, ...beats, reply(4010), heard("b", 4500), tick(5000)]), [1, 4])
   })
 
+  it("do not both skip the round after their beats have crossed", () => {
+    // Each of the two sees this order: its own beat leaves, the other's beat arrives, and then the reply.
+    assert.deepStrictEqual(needed([...met, heard("b", 2050), reply(2100), tick(3000)]), [1, 2, 3])
+  })
+
   it.each([
     ["the peer's beat is missing", []],
     ["our last beat has failed", [heard("b", 1500), { _tag: "Unanswered", nowMillis: 1600, peer: "b", address: "" }]],
