@@ -2,7 +2,7 @@
  * The port through which an engine offers its primaries for placement. The engine judges and fails over; the feature
  * `primaries` decides when.
  */
-import type { EngineMember } from "@coterie/election"
+import type { ChangeOutcome, EngineMember } from "@coterie/election"
 import type { Duration, Effect, Scope } from "effect"
 
 import type { EngineUnavailable, NotThere } from "../api/problems.ts"
@@ -79,6 +79,11 @@ export interface EnginePrimaries {
   readonly settleTime?: Duration.Input
   /** Keeps placement from promoting a server that is about to stop. */
   passOver?(server: string): Effect.Effect<void>
+  /**
+   * For an engine whose failovers must not meet other work, such as a move of slots. Runs `send` only if there is none,
+   * and holds such work back until `to` has taken over or given up.
+   */
+  exclusively?(to: string, send: Effect.Effect<ChangeOutcome>): Effect.Effect<ChangeOutcome, HandOverFailed>
 }
 
 /** A change of primary between two readings, whoever caused it. */

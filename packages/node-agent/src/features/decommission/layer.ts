@@ -1,5 +1,5 @@
 /** Starts the feature `decommission`. Every agent takes requests, and hands them to the agent that leads. */
-import { Effect, Layer } from "effect"
+import { Effect, Layer, Ref } from "effect"
 
 import { AgentFailed } from "../../AgentFailed.ts"
 import { serveNotThere } from "../../api/Routes.ts"
@@ -10,6 +10,7 @@ import { OpenEngines } from "../../runtime/engines/OpenEngines.ts"
 import { onReload } from "../../runtime/reload/Reloader.ts"
 import { openIntents } from "../drain/intents/Intents.ts"
 import { executor } from "../groups/executor.ts"
+import { Groups } from "../groups/Groups.ts"
 import { DecommissionGroup } from "./api.ts"
 import { type decommissionSections, switchedOff } from "./config.ts"
 import { makeGroupDelegates } from "./groupDelegates.ts"
@@ -57,7 +58,8 @@ const serve = Effect.fnUntraced(function* (config: Config, isEnabled: () => bool
   const { agents } = yield* PeerNetwork
   const fence = makeFence(election, () => termFloor(agents.current()))
   const here = { executor: yield* executor, fence }
-  const drivers = { ...here, groups: yield* makeGroupDelegates(isEnabled, here), removing }
+  const primaries = Ref.get((yield* Groups).primaries)
+  const drivers = { ...here, groups: yield* makeGroupDelegates(isEnabled, here), removing, primaries }
   const store = makeOperationStore(intents)
   const votes = makeVoteMover(store, election, yield* serveCandidacy(config))
   const { ask, start } = yield* makeLeaderRequests(store, election, isEnabled, votes).pipe(

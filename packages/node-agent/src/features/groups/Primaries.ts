@@ -2,6 +2,7 @@
  * Some engines promote replicas instead of electing leaders. Their feature serves the routes about groups through this
  * interface.
  */
+import type { ChangeOutcome } from "@coterie/election"
 import type { Effect } from "effect"
 
 import type { EngineUnavailable, MutationRefused, NotThere, TargetUnfit, TransferConflict } from "../../api/problems.ts"
@@ -30,4 +31,6 @@ export interface Primaries {
     wanted: { readonly node: string; readonly dryRun?: boolean },
     cause: LeaderCause
   ): Effect.Effect<Omit<StepDownReport, "node" | "schema">, FailoverRefusal>
+  /** Runs a failover that a removal sends. It is `NotYet` while slots or another primary are moving. */
+  exclusively(to: string, send: Effect.Effect<ChangeOutcome>): Effect.Effect<ChangeOutcome>
 }

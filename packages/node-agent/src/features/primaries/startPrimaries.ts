@@ -62,7 +62,11 @@ export const startPrimaries = Effect.fnUntraced(function* (
     }),
     explain: yield* makeExplain(engine, placer, settings),
     promote: promote(parts),
-    stepDown: stepDown(parts)
+    stepDown: stepDown(parts),
+    exclusively: (to, send) =>
+      parts.failovers
+        .inTurn(engine.exclusively?.(to, send) ?? send)
+        .pipe(Effect.catch(({ detail }) => Effect.succeed({ _tag: "NotYet", detail } as const)))
   })
 })
 

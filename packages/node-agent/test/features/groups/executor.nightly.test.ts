@@ -8,6 +8,7 @@ import { Command } from "effect/cli"
 import { commandLine } from "../../../src/commandLine/commandLine.ts"
 import { ApiServer, defineEngine, defineFeature, makeAgent, required } from "../../../src/compose.ts"
 import { newSwimKey } from "../../../src/config/sections/swimKey.ts"
+import { HandOverFailed } from "../../../src/engines/HandOver.ts"
 import { removerOn } from "../../../src/engines/valkey/removal.ts"
 import { builtInFeatures } from "../../../src/features/builtIn.ts"
 import { Turns } from "../../../src/features/drain/Turns.ts"
@@ -24,10 +25,28 @@ const successors = ["n2", "n3"]
 /** `raft` has a driver of groups. `ranks` chooses its successors, as Sentinel does. `cluster` has Valkey's removal. */
 type Kind = "raft" | "ranks" | "cluster"
 
+/** Only the agent knows of this move of slots: the servers show none. */
+const movingPrimaries = {
+  noun: "shard",
+  open: () => {
+    const reading = { groups: [], wanted: Effect.succeed([]) }
+    return Effect.succeed({
+      fresh: Effect.succeed(reading),
+      latest: () => reading,
+      exclusively: () => new HandOverFailed({ kind: "notNow", reason: "blocked", detail: "slots are moving" })
+    })
+  }
+}
+
 /** n1 leads from far away. All ports of the engine send a handover to `sent`, and then wait for `answered`. */
 const makeEngine = Effect.fnUntraced(function* (
   kind: Kind,
-  { failsTransfers = false, movingSlots, ...fault }: { failsTransfers?: boolean; movingSlots?: string }
+  {
+    failsTransfers = false,
+    isBetweenJobs = false,
+    movingSlots,
+    ...fault
+  }: { failsTransfers?: boolean; isBetweenJobs?: boolean; movingSlots?: string }
 ) {
   const options = {
     groups: { default: { leader: "n1", voters: names } },
@@ -83,6 +102,7 @@ const makeEngine = Effect.fnUntraced(function* (
       schemes: { memory: { isSecure: false, port: 1 } },
       configFor: () => ({ member: "n1" })
     },
+    primaries: isBetweenJobs ? movingPrimaries : undefined,
     open: ({ member }) =>
       Effect.succeed({
         inspect,
@@ -293,6 +313,7 @@ describe.each(entrances)("$name", (entrance) => {
 
 it.effect.each([
   { what: "while slots move", sends: 0, fault: { movingSlots: "slot 7 is moving" } },
+  { what: "between two jobs of a move of slots", sends: 0, fault: { isBetweenJobs: true } },
   { what: "if another replica could not follow", sends: 0, fault: cannotRejoin("n3") },
   { what: "if only that primary could not follow", sends: 1, fault: cannotRejoin("n1") }
 ])("the decommission of a Valkey primary sends $sends failovers $what", ({ fault, sends }) =>

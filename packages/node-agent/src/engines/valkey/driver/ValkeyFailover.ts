@@ -31,6 +31,8 @@ export class ValkeyFailover extends Context.Service<
     readonly movingSlots: Effect.Effect<string | undefined>
     /** Why no failover may start now: slots are moving, or a primary is unwell. Undefined when one may. */
     readonly obstacle: Effect.Effect<string | undefined>
+    /** Runs a failover that the caller sends. It fails while this process moves slots, and no move begins meanwhile. */
+    betweenMoves<A, E>(failover: Effect.Effect<A, E>): Effect.Effect<A, E | FailoverFailed>
     /** Whether these servers would allow a failover. It starts none. */
     checkRights(addresses: ReadonlyArray<string>): Effect.Effect<Precheck>
     /**

@@ -43,6 +43,12 @@ export const makeFailover = (
   turn: Semaphore.Semaphore
 ): ValkeyFailover["Service"] => {
   const isMoving = Effect.map(turn.withPermitsIfAvailable(1)(Effect.void), Option.isNone)
+  const betweenMoves: ValkeyFailover["Service"]["betweenMoves"] = (failover) =>
+    Effect.flatMap(turn.withPermitsIfAvailable(1)(failover), (done) =>
+      Option.isSome(done)
+        ? Effect.succeed(done.value)
+        : Effect.fail(new FailoverFailed({ kind: "blocked", detail: slotsAreMoving }))
+    )
   const serversObstacle = Effect.match(observe, {
     onSuccess: findObstacle,
     onFailure: ({ message }) => message
@@ -88,10 +94,8 @@ export const makeFailover = (
       })
       return { blockers: [...blockers, ...denied.flat().slice(0, 1)], unchecked }
     }),
-    promote: (replica, primary) =>
-      Effect.flatMap(turn.withPermitsIfAvailable(1)(promote(replica, primary)), (done) =>
-        Option.isSome(done) ? Effect.void : Effect.fail(new FailoverFailed({ kind: "blocked", detail: slotsAreMoving }))
-      )
+    betweenMoves,
+    promote: (replica, primary) => betweenMoves(promote(replica, primary))
   }
 }
 

@@ -20,20 +20,28 @@ export const removerOf = ({ remover }: OpenEngine) =>
 /** Takes one fresh reading, and at most one step. */
 export const stepInEngine = Effect.fnUntraced(
   function* ({ engine, intent }: EngineIntent, consent: Consent, mode: Mode, token?: number) {
-    const { executor, fence, removing } = yield* MemberDrivers
+    const { executor, fence, primaries, removing } = yield* MemberDrivers
     const found = removing.find(({ name }) => name === engine) ?? removing.find(({ kind }) => kind === engine)
     const remover = found && (yield* removerOf(found))
     if (remover === undefined) return blocked(`the agent that leads has no backend ${engine}`, backendRemedy)
     // A custom engine's remover may send its changes by itself.
     if (mode !== "check") yield* fence(token)
-    const execute: Execute = ({ handover, send }) =>
-      executor.sendChange(send, handover?.to, {
+    const execute: Execute = Effect.fnUntraced(function* ({ handover, send }) {
+      const change = executor.sendChange(send, handover?.to, {
         group: handover?.group.name ?? engine,
         read: Effect.succeed(handover),
         acceptsUnchecked: consent.acceptsUnchecked,
         cause,
         fence: fence(token)
       })
+      const shards = yield* primaries
+      if (handover === undefined || shards === undefined) return yield* change
+      // The servers show no move between two of its jobs, so only the agents can keep a failover away from it.
+      return yield* shards.exclusively(
+        handover.to,
+        change.pipe(Effect.catch(({ problem }) => Effect.succeed({ _tag: "NotYet", detail: problem } as const)))
+      )
+    })
     return yield* remover.step(intent, consent, mode, execute)
   },
   Effect.catch(({ problem, remedy }) => Effect.succeed<PartReport>(blocked(problem, remedy)))

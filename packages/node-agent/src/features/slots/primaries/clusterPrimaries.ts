@@ -1,6 +1,6 @@
 /** Offers the primaries of a Valkey or Redis Cluster for placement. */
 import { shellLine } from "@coterie/election/rules"
-import { Effect, Option } from "effect"
+import { Effect, Option, Schedule } from "effect"
 
 import { NotThere } from "../../../api/problems.ts"
 import { EngineHealth, findingsOf } from "../../../engines/EngineHealth.ts"
@@ -40,9 +40,26 @@ export const clusterPrimaries = Effect.fnUntraced(function* (host: PrimariesHost
     recent: Effect.map(roles.recent, (shards) => readingOf(parts, shards)),
     latest: () => readingOf(parts, roles.latest()),
     settleTime: "3 seconds",
-    passOver: roles.passOver
+    passOver: roles.passOver,
+    exclusively: (to, send) =>
+      failover.run(
+        Effect.tap(send, ({ _tag }) =>
+          _tag === "Accepted" || _tag === "Unknown" ? untilPrimary(roles, to) : Effect.void
+        )
+      )
   } satisfies EnginePrimaries
 })
+
+/** The servers accept a failover before they carry it out. By default they give it up after 5 s. */
+const untilPrimary = (roles: Parts["roles"], server: string) =>
+  roles.fresh.pipe(
+    Effect.orElseSucceed(() => []),
+    Effect.repeat({
+      schedule: Schedule.spaced("250 millis"),
+      until: (shards) => shards.some(({ primary }) => primary.name === server)
+    }),
+    Effect.timeoutOption("8 seconds")
+  )
 
 const readingOf = (parts: Parts, shards: ReadonlyArray<ShardRoles>): PrimariesReading => {
   const { failover, health, settings } = parts

@@ -36,6 +36,14 @@ export const makeExclusiveFailover = Effect.fnUntraced(function* (engine: Valkey
     (own) => own !== undefined,
     () => othersMoves
   )
+  const alone = Effect.fnUntraced(
+    function* <A>(failover: Effect.Effect<A, HandOverFailed>) {
+      isFailingOver = true
+      const detail = yield* othersMoves
+      return yield* detail === undefined ? failover : Effect.fail(blocked(detail))
+    },
+    Effect.ensuring(Effect.sync(() => void (isFailingOver = false)))
+  )
 
   return {
     /** Says why no failover may start now. */
@@ -52,14 +60,9 @@ export const makeExclusiveFailover = Effect.fnUntraced(function* (engine: Valkey
       const detail = yield* obstacle
       return detail === undefined ? unchecked : yield* blocked(detail)
     }),
-    promote: Effect.fnUntraced(
-      function* (replica: Role, primary: Role) {
-        isFailingOver = true
-        const detail = yield* othersMoves
-        if (detail !== undefined) return yield* blocked(detail)
-        yield* promote(engine, replica, primary)
-      },
-      Effect.ensuring(Effect.sync(() => void (isFailingOver = false)))
-    )
+    promote: (replica: Role, primary: Role) => alone(promote(engine, replica, primary)),
+    /** As `promote`, for a failover that the caller sends. */
+    run: <A>(failover: Effect.Effect<A>) =>
+      alone(Effect.mapError(engine.betweenMoves(failover), ({ detail }) => blocked(detail)))
   }
 })

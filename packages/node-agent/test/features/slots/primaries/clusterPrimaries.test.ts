@@ -1,8 +1,10 @@
 import { Membership } from "@coterie/membership"
 import { assert, it } from "@effect/vitest"
-import { Duration, Effect } from "effect"
+import { Duration, Effect, Fiber, Semaphore } from "effect"
+import { TestClock } from "effect/testing"
 
 import { EngineHealth } from "../../../../src/engines/EngineHealth.ts"
+import { makeFailover } from "../../../../src/engines/valkey/driver/makeFailover.ts"
 import { clusterPrimaries } from "../../../../src/features/slots/primaries/clusterPrimaries.ts"
 import { Slots } from "../../../../src/features/slots/Slots.ts"
 import { PeerNetwork } from "../../../../src/peers/PeerNetwork.ts"
@@ -13,11 +15,13 @@ const open = Effect.fnUntraced(function* (obstacle?: string) {
   const { survey } = recorded()
   const zones = { a: "x", b: "x", c: "y", a2: "z", b2: "y", c2: "x" }
   const promoted = []
+  const moves = Semaphore.makeUnsafe(1)
   const slots = {
     cluster: { shards: Effect.succeed(survey.shards) },
     servers: { freshSurvey: Effect.succeed(survey), recentSurvey: Effect.succeed(survey) },
     marksOf: () => Effect.succeed({ ofShard: () => ({}), ofServer: ({ id }) => ({ zone: zones[id], agents: [] }) }),
     failover: {
+      ...makeFailover({ observe: Effect.never }, moves),
       obstacle: Effect.succeed(obstacle),
       promote: (replica, primary) => Effect.sync(() => promoted.push([replica.id, primary.id]))
     }
@@ -33,7 +37,7 @@ const open = Effect.fnUntraced(function* (obstacle?: string) {
     Effect.provideService(PeerNetwork, { calls: { answer: () => Effect.void } }),
     Effect.provideService(EngineHealth, { inspect: () => Effect.succeed([]) })
   )
-  return { primaries, promoted }
+  return { moves, primaries, promoted }
 })
 
 it.effect("a Cluster wants the failover that spreads its primaries, explains it, and promotes that replica", () =>
@@ -69,4 +73,27 @@ it.effect("a wanted failover waits while slots move, and is dropped when its rep
       "a2:6379"
     )
   })
+)
+
+it.effect(
+  "a removal's failover is refused during a move of slots, and holds the next move back until it has ended",
+  () =>
+    Effect.gen(function* () {
+      const { moves, primaries } = yield* open()
+      const order = []
+      const note = (what) => Effect.sync(() => order.push(what))
+      const failOverTo = (to) => primaries.exclusively(to, Effect.as(note("failover"), { _tag: "Accepted" }))
+      assert.include(yield* Effect.flip(moves.withPermit(failOverTo("a2:6379"))), { detail: "slots are moving" })
+      assert.isEmpty(order)
+
+      // In the recording, a2 never takes over, and a is a primary at once.
+      yield* Effect.forkChild(failOverTo("a2:6379"), { startImmediately: true })
+      yield* TestClock.adjust("1 second")
+      const move = yield* Effect.forkChild(moves.withPermit(note("move")))
+      yield* TestClock.adjust("5 seconds")
+      assert.deepStrictEqual(order, ["failover"])
+      yield* TestClock.adjust("5 seconds")
+      yield* Fiber.join(move)
+      assert.deepStrictEqual(yield* failOverTo("a:6379"), { _tag: "Accepted" })
+    })
 )
