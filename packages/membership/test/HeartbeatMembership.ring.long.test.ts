@@ -90,13 +90,13 @@ describe("with more than nine peers", () => {
     assert.hasAllKeys(yield* beaten("d", 220), Object.keys(everyRound("d")))
   })
 
-  test("everybody beats a member that names no voters, and it beats everybody when it must", function* () {
+  test("a member that names no voters beats everybody, and everybody beats it", function* () {
     const { voters: _voters, ...all } = optionsOf("g")
     const { beaten, members, network } = yield* startRing()
     yield* members.g.kill
     yield* startMember(network, all)
     yield* TestClock.adjust("2 seconds")
-    assert.deepStrictEqual(yield* beaten("g", 12), everyRound("g"))
+    assert.deepStrictEqual(yield* beaten("g"), everyRound("g"))
     assert.strictEqual((yield* beaten("b")).g, 4)
   })
 

@@ -20,8 +20,8 @@ export interface HeartbeatPiggyback {
    */
   readonly audience?: "configured" | "everybody"
   /**
-   * Whether a round may leave out a payload that the peer has already acknowledged. Without this, the peer gets a
-   * heartbeat in every round. Default false.
+   * Over SWIM, and over HTTP with a long list, a payload that the peer has already acknowledged is left out of most
+   * rounds. Default false.
    */
   readonly maySkipRepeats?: boolean
   /**

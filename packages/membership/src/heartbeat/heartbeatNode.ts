@@ -27,6 +27,8 @@ export interface HeartbeatNode {
   envelope(): Envelope
   /** A beat of this node, or its reply to one. */
   beatWith(riders: Beat["riders"]): Beat
+  /** Whether it watches only some of its peers. */
+  readonly hasRing: boolean
   /** Peers that the latest round has left to others to watch. */
   unwatched(): Iterable<NodeId>
   hasLeft(): boolean
@@ -84,6 +86,9 @@ export const makeHeartbeatNode = Effect.fnUntraced(function* (options: Heartbeat
       riders,
       ...(view.ring === undefined ? {} : { ring: reportOf(view.ring) })
     }),
+    get hasRing() {
+      return view.ring !== undefined
+    },
     unwatched: () => view.ring?.unwatched ?? [],
     get configured() {
       return configured

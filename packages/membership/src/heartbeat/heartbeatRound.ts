@@ -26,8 +26,7 @@ export interface RoundParts {
 
 /**
  * A round: updates the peers' liveness, sends a beat to every watched peer without waiting, and lets the piggybacks
- * tick before any reply counts. An unwatched peer, or one whose turn it is, gets a beat only when a piggyback needs
- * one.
+ * tick before any reply counts. An unwatched peer gets a beat only when a piggyback needs one.
  */
 export const makeRound = ({ exchange, inFlight, node, piggybacks, sent }: RoundParts): Effect.Effect<void> => {
   const failures = makeBeatFailures(() => node.configured)
@@ -38,7 +37,7 @@ export const makeRound = ({ exchange, inFlight, node, piggybacks, sent }: RoundP
       yield* ticked.await
       if (reply._tag === "Success") {
         yield* exchange.accept(reply.success)
-        sent.note(peer, payloads)
+        if (node.hasRing) sent.note(peer, payloads)
         return yield* failures.answered(peer)
       }
       yield* node.apply({ _tag: "Unanswered", peer, address })
@@ -49,13 +48,11 @@ export const makeRound = ({ exchange, inFlight, node, piggybacks, sent }: RoundP
     for (const effect of effects) {
       if (effect._tag === "NoAddress") yield* failures.failed(effect.peer, noAddress)
       if (effect._tag !== "Send") continue
-      const { address, isOptional, peer } = effect
-      yield* isOptional
-        ? offerBeat(peer, ticked)
-        : FiberSet.run(
-            inFlight,
-            Effect.flatMap(piggybacks.request(peer), (payloads) => beat(peer, address, payloads, ticked))
-          )
+      const { address, peer } = effect
+      yield* FiberSet.run(
+        inFlight,
+        Effect.flatMap(piggybacks.request(peer), (payloads) => beat(peer, address, payloads, ticked))
+      )
     }
   })
 

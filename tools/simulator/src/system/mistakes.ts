@@ -115,7 +115,7 @@ export const mistakes = {
     wrong: "true"
   },
   "no-wait-after-restore": {
-    found: { workload: "operatedLead", seed: 52, rule: "twoLeaders" },
+    found: { workload: "operatedLead", seed: 47, rule: "twoLeaders" },
     file: "/contender/observe.ts",
     right: "if (state.highestEpoch === 0)",
     wrong: "if (true)"

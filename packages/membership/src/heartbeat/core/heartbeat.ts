@@ -3,8 +3,7 @@
  *
  * A heartbeat or a reply shows that its sender is alive. Ids outside the list never count, a leave message makes a peer
  * `left` immediately, and a stall of this process is not held against its peers. With a long list, a node watches only
- * some peers: see `heartbeatRing.ts`. Otherwise two peers take turns, because one exchange shows both that the other is
- * alive.
+ * some peers: see `heartbeatRing.ts`.
  */
 import { beats, beginRound, noteHeard, noteNews, type Ring, type RingReport, startRing } from "./heartbeatRing.ts"
 
@@ -40,13 +39,6 @@ export interface Peer {
   /** Use the learned address although one is configured: the configured one failed last. */
   readonly useLearned: boolean
   readonly metadata: Readonly<Record<string, string>>
-  /** When the peer last replied to our beat. Undefined after a failed beat, and after a change at either end. */
-  readonly repliedAtMillis?: number | undefined
-  /**
-   * Whether the peer has sent us a beat since this round began, and since its last reply. Otherwise, two peers whose
-   * beats have crossed would both skip the next round.
-   */
-  readonly hasBeaten?: boolean
 }
 
 /** Everything the rules need to remember. */
@@ -88,8 +80,7 @@ export type HeartbeatEvent =
 
 /** What to do about it, in order. */
 export type HeartbeatEffect =
-  /** A beat that `isOptional` is needed only if a piggyback has news for the peer. */
-  | { readonly _tag: "Send"; readonly peer: string; readonly address: string; readonly isOptional: boolean }
+  | { readonly _tag: "Send"; readonly peer: string; readonly address: string }
   | { readonly _tag: "NoAddress"; readonly peer: string }
   | Changed
   | { readonly _tag: "Ignored"; readonly from: string; readonly reason: IgnoredReason }
@@ -145,7 +136,7 @@ export const step = (state: HeartbeatState, event: HeartbeatEvent): Step => {
       return [next, [...stalled, ...effects]]
     }
     case "News":
-      return [withRing(withEachPeer(awake, { repliedAtMillis: undefined }), noteNews), stalled]
+      return [withRing(awake, noteNews), stalled]
     case "Relisted": {
       const [next, effects] = relist(awake, event)
       return [next, [...stalled, ...effects]]
@@ -193,8 +184,7 @@ const relist = (state: HeartbeatState, event: Extract<HeartbeatEvent, { _tag: "R
     const peer = fresh.peers.get(id)
     // The new ring watches every peer at first, also those that the old one left to others.
     const lastSeenMillis = isUnwatched(state, id) ? nowMillis : known.lastSeenMillis
-    if (peer !== undefined)
-      peers.set(id, { ...known, lastSeenMillis, configuredAddress: peer.configuredAddress, repliedAtMillis: undefined })
+    if (peer !== undefined) peers.set(id, { ...known, lastSeenMillis, configuredAddress: peer.configuredAddress })
     else if (known.state !== "left") {
       const left: Peer = { ...known, state: "left", sinceMillis: nowMillis }
       gone.push({ _tag: "Changed", peer: left, previous: known.state, reason: "no longer listed" })
@@ -214,8 +204,7 @@ const tick = (state: HeartbeatState, nowMillis: number): Step => {
     (nowMillis - (state.peers.get(id)?.lastSeenMillis ?? nowMillis)) / state.settings.deadAfterMillis
   const begun = withRing(state, (ring) => beginRound(ring, overdueShare))
   const [judged, deaths] = judge(startWatching(state, begun, nowMillis), nowMillis)
-  const next = judged.ring === undefined ? withEachPeer(judged, { hasBeaten: false }) : judged
-  return [{ ...next, dueMillis: nowMillis + state.settings.intervalMillis }, [...deaths, ...sends(judged, nowMillis)]]
+  return [{ ...judged, dueMillis: nowMillis + state.settings.intervalMillis }, [...deaths, ...sends(judged)]]
 }
 
 /** A peer's timeout runs only while we watch the peer. If others watched it in the round before, it starts there. */
@@ -257,24 +246,13 @@ const bury = (peer: Peer, nowMillis: number): Changed => ({
 const timeSinceSeen = (peer: Peer, nowMillis: number): string =>
   `${((nowMillis - peer.lastSeenMillis) / 1000).toFixed(1)} s`
 
-const sends = (state: HeartbeatState, nowMillis: number): ReadonlyArray<HeartbeatEffect> =>
+const sends = (state: HeartbeatState): ReadonlyArray<HeartbeatEffect> =>
   [...state.peers.values()]
     .filter(({ id }) => state.ring === undefined || beats(state.ring, id))
     .map((peer) => {
       const address = addressOf(peer)
-      if (address === undefined) return { _tag: "NoAddress", peer: peer.id }
-      return { _tag: "Send", peer: peer.id, address, isOptional: isPeersTurn(state, peer, nowMillis) }
+      return address === undefined ? { _tag: "NoAddress", peer: peer.id } : { _tag: "Send", peer: peer.id, address }
     })
-
-/**
- * Whether this round may leave the exchange to the peer. Our own beats stay frequent enough to keep us alive there, in
- * case its beats or our replies begin to fail. The extra half round allows for late timers.
- */
-const isPeersTurn = ({ ring, settings }: HeartbeatState, peer: Peer, nowMillis: number): boolean =>
-  ring === undefined &&
-  peer.state === "alive" &&
-  peer.hasBeaten === true &&
-  nowMillis + 1.5 * settings.intervalMillis < (peer.repliedAtMillis ?? -Infinity) + settings.deadAfterMillis
 
 const heard = (state: HeartbeatState, event: Heard): Step => {
   const known = state.peers.get(event.from)
@@ -293,14 +271,12 @@ const heard = (state: HeartbeatState, event: Heard): Step => {
     learnedAddress: event.advertise ?? before.learnedAddress,
     // Otherwise one lost beat would leave this peer's calls for good with a copy of it that advertises another address.
     useLearned: before.useLearned && event.advertise !== before.configuredAddress,
-    metadata: event.metadata,
-    ...(event.isReply === true ? { repliedAtMillis: event.nowMillis, hasBeaten: false } : { hasBeaten: true })
+    metadata: event.metadata
   }
   const reason = differs(before, after)
   const change: ReadonlyArray<Changed> =
     reason === undefined ? [] : [{ _tag: "Changed", peer: after, previous: before.state, reason }]
-  const peer = reason === undefined ? after : { ...after, repliedAtMillis: undefined }
-  return [withRing(withPeer(state, peer), (ring) => noteHeard(ring, event)), [...death, ...change]]
+  return [withRing(withPeer(state, after), (ring) => noteHeard(ring, event)), [...death, ...change]]
 }
 
 const differs = (before: Peer, after: Peer): string | undefined => {
@@ -331,15 +307,9 @@ const goodbye = (state: HeartbeatState, event: Goodbye): Step => {
 
 const unanswered = (state: HeartbeatState, id: string, address: string): HeartbeatState => {
   const peer = state.peers.get(id)
-  if (peer === undefined) return state
-  const useLearned = peer.learnedAddress !== undefined && address === peer.configuredAddress
-  return withPeer(state, { ...peer, useLearned, repliedAtMillis: undefined })
+  if (peer?.configuredAddress === undefined || peer.learnedAddress === undefined) return state
+  return withPeer(state, { ...peer, useLearned: address === peer.configuredAddress })
 }
-
-const withEachPeer = (state: HeartbeatState, change: Partial<Peer>): HeartbeatState => ({
-  ...state,
-  peers: new Map([...state.peers].map(([id, peer]) => [id, { ...peer, ...change }]))
-})
 
 const withPeer = (state: HeartbeatState, peer: Peer): HeartbeatState => ({
   ...state,

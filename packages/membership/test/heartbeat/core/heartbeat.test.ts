@@ -136,35 +136,6 @@ describe("liveness", () => {
   })
 })
 
-/** The rounds that must send b a beat, in seconds. */
-const needed = (events) => {
-  const sends = play(events).effects.filter(({ _tag, peer }) => _tag === "Send" && peer === "b")
-  return sends.flatMap(({ isOptional }, round) => (isOptional ? [] : [round + 1]))
-}
-
-describe("two peers that take turns", () => {
-  const reply = (nowMillis) => ({ ...heard("b", nowMillis), isReply: true })
-  const met = [heard("b", 500), reply(1010)]
-
-  it("leave the exchange to the one that has just sent a beat, but not for so long that it could see a death", () => {
-    const beats = [1500, 2500, 3500].map((millis) => heard("b", millis))
-    assert.deepStrictEqual(needed([...met, ...beats, reply(4010), heard("b", 4500), tick(5000)]), [1, 4])
-  })
-
-  it("do not both skip the round after their beats have crossed", () => {
-    // Each of the two sees this order: its own beat leaves, the other's beat arrives, and then the reply.
-    assert.deepStrictEqual(needed([...met, heard("b", 2050), reply(2100), tick(3000)]), [1, 2, 3])
-  })
-
-  it.each([
-    ["the peer's beat is missing", []],
-    ["our last beat has failed", [heard("b", 1500), { _tag: "Unanswered", nowMillis: 1600, peer: "b", address: "" }]],
-    ["the peer has restarted", [heard("b", 1500, { instance: "b2" })]],
-    ["the peer has moved", [heard("b", 1500, { advertise: "http://elsewhere" })]],
-    ["this node has news", [heard("b", 1500), { _tag: "News", nowMillis: 1600 }]]
-  ])("do not if %s", (_, events) => assert.deepStrictEqual(needed([...met, ...events, tick(2000)]), [1, 2]))
-})
-
 describe("goodbye", () => {
   it("makes a peer left at once, and silence does not turn that into dead", () => {
     const { effects } = play([heard("b", 100), goodbye("b", 200), tick(60_000)])
@@ -224,14 +195,14 @@ describe("addresses", () => {
   it("a tick sends to every peer with an address and reports the others", () => {
     const [, effects] = step(initial(settings, 0), tick(1_000))
     assert.deepStrictEqual(effects, [
-      { _tag: "Send", peer: "b", address: "http://b", isOptional: false },
+      { _tag: "Send", peer: "b", address: "http://b" },
       { _tag: "NoAddress", peer: "c" }
     ])
   })
 
   it("an advertised address fills a gap", () => {
     const { effects } = play([heard("c", 100, { advertise: "http://c" }), tick(1_000)])
-    assert.deepStrictEqual(effects.at(-1), { _tag: "Send", peer: "c", address: "http://c", isOptional: false })
+    assert.deepStrictEqual(effects.at(-1), { _tag: "Send", peer: "c", address: "http://c" })
   })
 
   it("an address once advertised is kept when a later beat names none", () => {
