@@ -29,7 +29,7 @@ export type EventsReport = typeof EventsReport.Type
 export const eventLine = (event: AnyEvent | EventGap) => describeEvent([localityEvents], event)
 
 /** The problems that the agent's status names. */
-export const findTroubles = Effect.fnUntraced(function* (agent: Context.Context<Status>) {
+export const findProblems = Effect.fnUntraced(function* (agent: Context.Context<Status>) {
   const findings = yield* Effect.forEach(yield* Context.get(agent, Status).sources, ({ read }) => read)
   return sentencesOf(resolve(findings.flatMap((found) => found.findings)).findings).problems
 })

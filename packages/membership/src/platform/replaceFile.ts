@@ -25,11 +25,11 @@ export const replaceFile = async (path: string, text: string, mode = 0o600): Pro
     await file.close()
   }
   await rename(draftOf(path), path)
-  await syncFolder(directory)
+  await syncDirectory(directory)
 }
 
 /** Makes what happened in a directory survive a power cut. */
-export const syncFolder = async (directory: string): Promise<void> => {
+export const syncDirectory = async (directory: string): Promise<void> => {
   if (!canSyncDirectories()) return
   const file = await open(directory, "r")
   try {
@@ -54,7 +54,7 @@ export const makeFolder = async (directory: string, mode?: number): Promise<void
   const absolute = resolve(directory)
   const topmost = await mkdir(absolute, { recursive: true, mode })
   if (topmost === undefined || !canSyncDirectories()) return
-  for (let made = absolute; made !== dirname(topmost); made = dirname(made)) await syncFolder(dirname(made))
+  for (let made = absolute; made !== dirname(topmost); made = dirname(made)) await syncDirectory(dirname(made))
 }
 
 /** A synchronous `replaceFile` in an existing directory, for the few ms in which nothing else may run. */

@@ -5,7 +5,7 @@ import { join, relative } from "node:path"
 
 import { afterEach, assert, beforeEach, expect, it, vi } from "vitest"
 
-import { replaceFile, replaceFileSync, syncFolder } from "../../src/platform/replaceFile.ts"
+import { replaceFile, replaceFileSync, syncDirectory } from "../../src/platform/replaceFile.ts"
 
 const { mkdir, open } = fs.promises
 const { fsyncSync } = fs
@@ -54,7 +54,7 @@ it("passes over a file system that cannot sync a directory, but not over a faili
   const sync = async () => Promise.reject(Object.assign(new Error(code), { code }))
   vi.mocked(fs.promises.open).mockResolvedValue({ sync, close: async () => {} })
   syncBuiltinESMExports()
-  await syncFolder(home)
+  await syncDirectory(home)
   code = "EIO"
-  await expect(syncFolder(home)).rejects.toThrow("EIO")
+  await expect(syncDirectory(home)).rejects.toThrow("EIO")
 })

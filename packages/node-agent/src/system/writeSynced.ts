@@ -2,7 +2,7 @@
 import { type FileHandle, realpath } from "node:fs/promises"
 import { dirname } from "node:path"
 
-import { syncFolder } from "@coterie/membership/internal/replaceFile"
+import { syncDirectory } from "@coterie/membership/internal/replaceFile"
 
 import { codeOf } from "./attempt.ts"
 
@@ -16,7 +16,7 @@ export const writeSynced = async (file: FileHandle, path: string, text: string):
   } finally {
     await file.close()
   }
-  await syncFolder(dirname(await realpath(path))).catch((cause: unknown) => {
+  await syncDirectory(dirname(await realpath(path))).catch((cause: unknown) => {
     // A user may be allowed to write a file, but not to open its directory.
     if (codeOf(cause) !== "EACCES") throw cause
   })

@@ -5,7 +5,7 @@
 import { readFile } from "node:fs/promises"
 import { dirname, resolve } from "node:path"
 
-import { replaceFile, syncFolder } from "@coterie/membership/internal/replaceFile"
+import { replaceFile, syncDirectory } from "@coterie/membership/internal/replaceFile"
 import { Effect, Record, Option, Schedule, Schema, Semaphore } from "effect"
 
 import type { ShardCounts } from "../../leadership/ShardCounts.ts"
@@ -36,7 +36,7 @@ export const readStateFile = (path: string): Effect.Effect<Content, PromiseStore
     try {
       const content = decode(await readFile(path, "utf8"))
       // A replacement may have been cut short right before this: a power cut could still bring the old promise back.
-      await syncFolder(dirname(path))
+      await syncDirectory(dirname(path))
       return content
     } catch (cause) {
       if (cause instanceof Error && "code" in cause && cause.code === "ENOENT") return { promised: 0 }

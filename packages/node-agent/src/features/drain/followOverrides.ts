@@ -3,7 +3,7 @@ import { existsSync } from "node:fs"
 import { rm } from "node:fs/promises"
 import { join } from "node:path"
 
-import { replaceFile, syncFolder } from "@coterie/membership/internal/replaceFile"
+import { replaceFile, syncDirectory } from "@coterie/membership/internal/replaceFile"
 import { Effect, Stream } from "effect"
 
 import { CurrentConfig } from "../../config/CurrentConfig.ts"
@@ -54,7 +54,7 @@ const drainMark = (folder: string) => {
     keep: (drained: boolean) =>
       Effect.ignore(
         Effect.tryPromise(() =>
-          drained ? replaceFile(path, "") : rm(path).then(() => syncFolder(folder), ifMissing(undefined))
+          drained ? replaceFile(path, "") : rm(path).then(() => syncDirectory(folder), ifMissing(undefined))
         ),
         { log: "Warn" }
       )

@@ -6,7 +6,7 @@ import { readdir, rename, rm } from "node:fs/promises"
 import { basename, dirname, join } from "node:path"
 import { unescape } from "node:querystring"
 
-import { makeFolder, syncFolder } from "@coterie/membership/internal/replaceFile"
+import { makeFolder, syncDirectory } from "@coterie/membership/internal/replaceFile"
 import { Clock, Duration, Effect } from "effect"
 
 import { tryTo } from "../../hosting/replicaFailure.ts"
@@ -25,14 +25,16 @@ export const setAside = Effect.fnUntraced(function* (keys: HostKeys, directory: 
     await makeFolder(removedIn(keys))
     await rename(directory, target).catch(ifMissing(undefined))
     // The node forgets the replica next, so a power cut must not bring it back.
-    await syncFolder(removedIn(keys))
-    await syncFolder(dirname(directory))
+    await syncDirectory(removedIn(keys))
+    await syncDirectory(dirname(directory))
   })
   if (cause === "empty") yield* erase(target, "empty")
 })
 
 const erase = Effect.fnUntraced(function* (path: string, ground: "diskShort" | "empty" | "expired" | "purge") {
-  yield* tryTo(`delete ${path}`, () => rm(path, { recursive: true, force: true }).then(() => syncFolder(dirname(path))))
+  yield* tryTo(`delete ${path}`, () =>
+    rm(path, { recursive: true, force: true }).then(() => syncDirectory(dirname(path)))
+  )
   const [group, replica] = basename(path)
     .split("@")
     .map((part) => unescape(part))

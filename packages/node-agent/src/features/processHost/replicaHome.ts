@@ -3,7 +3,7 @@ import { mkdir, rm, stat } from "node:fs/promises"
 import { isIP } from "node:net"
 import { join } from "node:path"
 
-import { replaceFile, syncFolder } from "@coterie/membership/internal/replaceFile"
+import { replaceFile, syncDirectory } from "@coterie/membership/internal/replaceFile"
 import { Effect } from "effect"
 
 import { environment } from "../../cli/process/environment.ts"
@@ -90,7 +90,7 @@ export const replicaHome = (parts: HostParts, stored: ReplicaRecord) => {
     /** The signal or exit code of its last process. Only the agent that has started it knows that. */
     outcome: () => child?.outcome() ?? undefined,
     create: Effect.andThen(
-      write(() => mkdir(directory, { recursive: true, mode: 0o700 }).then(() => syncFolder(keys.directory))),
+      write(() => mkdir(directory, { recursive: true, mode: 0o700 }).then(() => syncDirectory(keys.directory))),
       save({})
     ),
     isEnabled: exists(pathOf("enabled")),
@@ -98,7 +98,7 @@ export const replicaHome = (parts: HostParts, stored: ReplicaRecord) => {
     enable: write(() => replaceFile(pathOf("enabled"), "")),
     disable: write(async () => {
       await rm(pathOf("enabled"), { force: true })
-      await syncFolder(directory).catch(ifMissing(undefined))
+      await syncDirectory(directory).catch(ifMissing(undefined))
     }),
     /** Starts the replica's own process. */
     launch: Effect.fnUntraced(function* (profile: Runnable, reason: Start["reason"]) {

@@ -10,7 +10,7 @@ import { groupProblems } from "../../../src/features/groups/problems.ts"
 import { AgentElection } from "../../../src/runtime/election/AgentElection.ts"
 import { timeLeaderless } from "../../../src/runtime/election/missingLeader.ts"
 import { statusReport } from "../../../src/runtime/status/handlers.ts"
-import { findTroubles } from "../../builtIn.ts"
+import { findProblems } from "../../builtIn.ts"
 import { runCommand, startFleet } from "../../cli/localityFleet.ts"
 
 const measured = Effect.tap(startFleet({ options: { minRounds: 1 } }), ({ looks }) => looks(2))
@@ -84,7 +84,7 @@ describe("agents that have a majority and no leader", () => {
       assert.deepStrictEqual(yield* problems, [
         "the agents have no leader, though enough of them answer; run coterie why leader, which shows what each voter is waiting for"
       ])
-      assert.deepStrictEqual(yield* findTroubles(services), [])
+      assert.deepStrictEqual(yield* findProblems(services), [])
     })
   )
 })

@@ -3,7 +3,7 @@ import { Context, Effect, Logger } from "effect"
 
 import { newSwimKey } from "../../../src/config/sections/swimKey.ts"
 import type { Status } from "../../../src/runtime/status/Status.ts"
-import { findTroubles } from "../../builtIn.ts"
+import { findProblems } from "../../builtIn.ts"
 import { AgentServices } from "../../builtInAgent.ts"
 import { eventually, makeSwimFleet } from "../../swimFleet.ts"
 
@@ -22,7 +22,7 @@ const noticesAt = (agent: Context.Context<AgentServices>, kind: string) =>
     (found) => found.length > 0
   )
 
-const problemsAt = (agent: Context.Context<Status>) => findTroubles(agent)
+const problemsAt = (agent: Context.Context<Status>) => findProblems(agent)
 
 describe("a node that is not let in", () => {
   it.live("is told of where it was refused, and tells itself why it cannot join", () =>

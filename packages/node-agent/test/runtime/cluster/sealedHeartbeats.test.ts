@@ -5,7 +5,7 @@ import { Context, Effect, Layer, References } from "effect"
 import { ApiServer } from "../../../src/api/ApiServer.ts"
 import { newSwimKey } from "../../../src/config/sections/swimKey.ts"
 import { configFrom } from "../../AgentConfig.ts"
-import { findTroubles } from "../../builtIn.ts"
+import { findProblems } from "../../builtIn.ts"
 import { AgentServices, builtInAgent } from "../../builtInAgent.ts"
 import { eventually } from "../../swimFleet.ts"
 import { temporaryFolder } from "../../temporaryFolder.ts"
@@ -83,7 +83,7 @@ describe("agents on heartbeats with keys", () => {
       const keys = [newSwimKey()]
       const { n1, n2, peers } = yield* startPair({ n1: { keys }, n2: {} })
       yield* eventually(statesOf(n1), (states) => states === "alive dead")
-      yield* eventually(findTroubles(n1.services), ([problem = ""]) =>
+      yield* eventually(findProblems(n1.services), ([problem = ""]) =>
         problem.startsWith("agent n2 is running but rejects this agent's messages; give both agents a common key")
       )
       const goodbye = { _tag: "Goodbye", protocol: 1, cluster: "test", from: "n2", instance: "0".repeat(16) }
@@ -118,7 +118,7 @@ describe("agents on heartbeats with keys", () => {
     Effect.gen(function* () {
       const keys = [newSwimKey()]
       const { n2 } = yield* startPair({ n1: { keys }, n2: { keys, listsItself, name: "N2" } })
-      yield* eventually(findTroubles(n2.services), (problems) => problems.join() === says)
+      yield* eventually(findProblems(n2.services), (problems) => problems.join() === says)
     }).pipe(quiet, withVirtualTime)
   )
 

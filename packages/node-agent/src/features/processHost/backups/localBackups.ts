@@ -3,7 +3,7 @@ import { createReadStream } from "node:fs"
 import { access, constants, rename, rm } from "node:fs/promises"
 import { basename, dirname, join, resolve } from "node:path"
 
-import { syncFolder } from "@coterie/membership/internal/replaceFile"
+import { syncDirectory } from "@coterie/membership/internal/replaceFile"
 import type { BackupStore } from "@coterie/rebalancer"
 import { Clock, Duration, Effect, type Scope, Semaphore, Struct } from "effect"
 
@@ -175,7 +175,9 @@ const take = Effect.fnUntraced(function* (
   const entry = { profile: spec.profile, sizeBytes, replica: replica.name, mountPoint, hasChecksum, ...verdict }
   index.entries.set(path, entry)
   yield* Effect.onError(index.save, () => Effect.sync(() => index.entries.delete(path)))
-  yield* tryTo(`write a backup to ${keys.directory}`, () => rename(draft, path).then(() => syncFolder(keys.directory)))
+  yield* tryTo(`write a backup to ${keys.directory}`, () =>
+    rename(draft, path).then(() => syncDirectory(keys.directory))
+  )
   return { ...about, ...entry, name, path }
 }, Effect.scoped)
 
@@ -248,7 +250,7 @@ const prune = Effect.fnUntraced(function* (
   const expired = expiredAmong(own, new Set(superseded), trustedNow)
   for (const { group, name, path } of yield* withSoundSuccessor(expired, newestById(own, trustedNow), check))
     // A file that a power cut brought back would have no entry, and would never be deleted.
-    yield* tryTo(`delete ${path}`, () => rm(path, { force: true }).then(() => syncFolder(dirname(path)))).pipe(
+    yield* tryTo(`delete ${path}`, () => rm(path, { force: true }).then(() => syncDirectory(dirname(path)))).pipe(
       Effect.map(() => gone.push(path)),
       Effect.andThen(
         Effect.logInfo("deleted an expired backup", { event: "replicas.backup_expired", group, backup: name })

@@ -5,7 +5,7 @@
 import { readdir, stat, writeFile } from "node:fs/promises"
 import { join } from "node:path"
 
-import { syncFolder } from "@coterie/membership/internal/replaceFile"
+import { syncDirectory } from "@coterie/membership/internal/replaceFile"
 import { Effect } from "effect"
 
 import { tryTo } from "../../../hosting/replicaFailure.ts"
@@ -34,7 +34,7 @@ export const markStaleCopies = Effect.fnUntraced(function* (
       (yield* Effect.promise(() => isBehind(home, join(last.path, keyOf(record))).catch(() => false)))
     if (isStale)
       yield* tryTo(`mark ${home} as a stale copy`, () =>
-        writeFile(join(home, replicaFiles.stale), "").then(() => syncFolder(home))
+        writeFile(join(home, replicaFiles.stale), "").then(() => syncDirectory(home))
       )
   }
   return pids

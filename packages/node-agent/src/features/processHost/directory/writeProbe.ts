@@ -3,7 +3,7 @@ import { spawn } from "node:child_process"
 import { once } from "node:events"
 import { access, constants, stat, utimes } from "node:fs/promises"
 
-import { syncFolder } from "@coterie/membership/internal/replaceFile"
+import { syncDirectory } from "@coterie/membership/internal/replaceFile"
 import { Effect, Fiber, Latch, Semaphore } from "effect"
 
 import { DiskUnavailable, type ReplicaFailure, tryTo } from "../../../hosting/replicaFailure.ts"
@@ -100,7 +100,7 @@ export const writeProbe = Effect.fnUntraced(function* (directory: string) {
      */
     sync: watched(
       "sync",
-      tryTo(`sync ${directory}`, () => syncFolder(directory))
+      tryTo(`sync ${directory}`, () => syncDirectory(directory))
     )
   }
 })

@@ -2,7 +2,7 @@
 import { open, readdir } from "node:fs/promises"
 import { dirname, join } from "node:path"
 
-import { syncFolder } from "@coterie/membership/internal/replaceFile"
+import { syncDirectory } from "@coterie/membership/internal/replaceFile"
 import { Effect, Semaphore } from "effect"
 
 import { type ReplicaFailure, tryTo } from "../../../hosting/replicaFailure.ts"
@@ -22,7 +22,7 @@ const walksMax = 3
 export const syncTree = (directory: string): Effect.Effect<void, ReplicaFailure> =>
   Effect.andThen(
     Effect.repeat(walk(directory), { until: (isWhole) => isWhole, times: walksMax - 1 }),
-    tryTo(`sync ${directory}`, () => syncFolder(dirname(directory)))
+    tryTo(`sync ${directory}`, () => syncDirectory(dirname(directory)))
   )
 
 /** Returns false if something has vanished meanwhile. */

@@ -5,13 +5,13 @@ import { type Context, Effect, Exit, References, Scope } from "effect"
 
 import { newSwimKey } from "../../../../src/config/sections/swimKey.ts"
 import type { Status } from "../../../../src/runtime/status/Status.ts"
-import { findTroubles } from "../../../builtIn.ts"
+import { findProblems } from "../../../builtIn.ts"
 import { eventually, makeSwimFleet } from "../../../swimFleet.ts"
 
 /** Waits until each names exactly these problems. */
 const say = (all: ReadonlyArray<Context.Context<Status>>, ...sentences: ReadonlyArray<string>) =>
   Effect.forEach(all, (one) =>
-    eventually(findTroubles(one), (problems) => JSON.stringify(problems) === JSON.stringify(sentences))
+    eventually(findProblems(one), (problems) => JSON.stringify(problems) === JSON.stringify(sentences))
   )
 
 describe("an agent whose name differs from the listed one by its case", () => {

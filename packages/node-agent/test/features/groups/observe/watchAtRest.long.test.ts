@@ -11,7 +11,7 @@ import { TestClock } from "effect/testing"
 
 import type { Status } from "../../../../src/runtime/status/Status.ts"
 import { configFrom } from "../../../AgentConfig.ts"
-import { findTroubles } from "../../../builtIn.ts"
+import { findProblems } from "../../../builtIn.ts"
 import { AgentServices, builtInAgent } from "../../../builtInAgent.ts"
 import { temporaryFolder } from "../../../temporaryFolder.ts"
 
@@ -85,7 +85,7 @@ it.effect(
       yield* world.kill("n3")
       const asked = yield* Effect.forkChild(
         Effect.delay(
-          Effect.forEach(agents, ({ services }) => findTroubles(services)),
+          Effect.forEach(agents, ({ services }) => findProblems(services)),
           "1100 millis"
         )
       )
