@@ -66,9 +66,16 @@ export const keepViews = Effect.fnUntraced(function* (
   collect: (asking: Asking) => Effect.Effect<ClusterView>,
   expireOwn: Effect.Effect<void>
 ) {
-  let last: ClusterView | undefined
+  let begun = 0
+  let last: { readonly number: number; readonly view: ClusterView } | undefined
   let expiredAtMillis = -Infinity
-  const take = (asking: Asking) => Effect.map(collect(asking), (view) => (last = view))
+  const take = Effect.fnUntraced(function* (asking: Asking) {
+    const number = ++begun
+    const view = yield* collect(asking)
+    // A poll that waited for a hung agent may end after a later one.
+    if (number > (last?.number ?? 0)) last = { number, view }
+    return view
+  })
   const recent = yield* makeSteadyCache(take("withEngine"), freshMillis)
   const { get: first } = yield* makeSteadyCache(take("afterNews"), 0)
   const expire = Effect.flatMap(monotonicMillis, (nowMillis) => {
@@ -79,7 +86,7 @@ export const keepViews = Effect.fnUntraced(function* (
   return {
     read: Effect.fnUntraced(function* ({ isThorough, maxAge }: Freshness = {}) {
       if (isThorough === true) return yield* take("all")
-      if (maxAge === "any") return last ?? (yield* first)
+      if (maxAge === "any") return last?.view ?? (yield* first)
       if (maxAge === "now") yield* expire
       return yield* recent.get
     }),

@@ -27,6 +27,18 @@ it.effect("the handovers of a drain share the last poll, whoever has taken it", 
   })
 )
 
+const slowIfThorough = (asking) => Effect.delay(Effect.succeed({ asking } as never), asking === "all" ? 3000 : 100)
+
+it.effect("a slow poll does not replace a later one", () =>
+  Effect.gen(function* () {
+    const { read, update } = yield* keepViews(slowIfThorough, Effect.void)
+    const polls = yield* Effect.forkChild(Effect.all([read({ isThorough: true }), update], { concurrency: 2 }))
+    yield* TestClock.adjust(3000)
+    const [, later] = yield* Fiber.join(polls)
+    assert.strictEqual(yield* read({ maxAge: "any" }), later)
+  })
+)
+
 it.effect("a user never gets a background reading, and many users cause one reading a second", () =>
   Effect.gen(function* () {
     const { counts, forUser, read } = yield* counted()
