@@ -1,5 +1,6 @@
 /** Finds the files with which a restarted replica would not come back, or would lock an agent out. */
 import { Membership, PeerCall, PeerCalls } from "@coterie/membership"
+import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
 import { Effect, Schema } from "effect"
 
 import { certificatesIn, checkTlsFiles, isTrusted } from "../../config/files/certificates.ts"
@@ -47,7 +48,7 @@ export const makeCheckRestart = Effect.fnUntraced(function* ({ engine, profiles 
     return { username, certificate: chain?.join("") }
   })
   yield* identityCall.serve(calls, () => own)
-  const askAgents = yield* Effect.cachedWithTTL(
+  const { get: askAgents } = yield* makeSteadyCache(
     Effect.flatMap(members, (known) =>
       gather(livingAgents(known).toSorted(), (id) => (id === self ? own : identityCall.call(calls, id)))
     ),

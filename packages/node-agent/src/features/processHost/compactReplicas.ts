@@ -1,5 +1,6 @@
 /** Has each replica's engine compact its log or history before that stops the replica or its neighbours. */
 import { Membership, monotonicMillis, type NodeId, PeerCall, PeerCalls } from "@coterie/membership"
+import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
 import { Effect, FiberMap, Schedule, Schema } from "effect"
 
 import { toSentence } from "../../hosting/replicaFailure.ts"
@@ -22,7 +23,7 @@ export const compactReplicas = Effect.fnUntraced(function* (
 ) {
   const loops = yield* FiberMap.make<Hosted>()
   const failures = new WeakMap<Hosted, { readonly why: string; readonly since: number; readonly at: number }>()
-  const space = yield* Effect.cachedWithTTL(diskOf(keys.directory), "400 millis")
+  const { get: space } = yield* makeSteadyCache(diskOf(keys.directory), "400 millis")
   const warningsOf = yield* logWarnings
   const followProcess = Effect.fnUntraced(
     function* (one: Hosted) {

@@ -16,6 +16,7 @@ import { readFile, readlink, stat } from "node:fs/promises"
 import { isAbsolute, join, resolve } from "node:path"
 import { promisify } from "node:util"
 
+import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
 import { replaceFile } from "@coterie/membership/internal/replaceFile"
 import { Effect } from "effect"
 
@@ -92,7 +93,7 @@ const mountOf = async (file: string, mounted: ReadonlyArray<string>): Promise<Re
 export const findBubblewrap = (find: (name: string) => Effect.Effect<{ readonly path: string } | undefined>) =>
   Effect.gen(function* () {
     let working: string | undefined
-    const probe = yield* Effect.cachedWithTTL(Effect.flatMap(find("bwrap"), tryOut), "10 seconds")
+    const { get: probe } = yield* makeSteadyCache(Effect.flatMap(find("bwrap"), tryOut), "10 seconds")
     return Effect.flatMap(find("bwrap"), (found) =>
       found !== undefined && found.path === working
         ? Effect.succeed(working)

@@ -2,6 +2,7 @@
 import { stat } from "node:fs/promises"
 import { join } from "node:path"
 
+import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
 import { Effect, Fiber } from "effect"
 
 import type { CountedSize } from "../../engines/EngineHosting.ts"
@@ -36,7 +37,7 @@ export const databaseSize = Effect.fnUntraced(function* ({ engine }: HostParts, 
     yield* Effect.timeoutOption(Fiber.await(request), "500 millis")
   })
   // Each step of a move lists the replicas, and a count costs etcd all of its metrics.
-  const askSparingly = yield* Effect.cachedWithTTL(ask, "5 seconds")
+  const { get: askSparingly } = yield* makeSteadyCache(ask, "5 seconds")
   return {
     fileBytes: Effect.map(files, ({ bytes }) => bytes),
     /** Asks the engine. Undefined unless it has responded since the last call. */

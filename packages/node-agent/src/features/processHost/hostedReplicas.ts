@@ -3,6 +3,7 @@ import { createServer } from "node:net"
 
 import { monotonicMillis } from "@coterie/membership"
 import { formatHostPort } from "@coterie/membership/internal/hostPort"
+import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
 import type { ReplicaSpec } from "@coterie/rebalancer"
 import { Effect, FiberMap, Random, Scope, Semaphore } from "effect"
 
@@ -107,7 +108,7 @@ const supervisedSet = Effect.fnUntraced(function* (parts: HostParts) {
   }).pipe(Effect.delay("500 millis"), Effect.forever, Effect.forkScoped)
   const add = Effect.fnUntraced(function* (record: ReplicaRecord) {
     const one = yield* Scope.provide(supervise(parts, replicaHome(parts, record)), scope)
-    const sizeBytes = yield* Effect.cachedWithTTL(sizeOf(one.home.pathOf("data")), "2 seconds")
+    const { get: sizeBytes } = yield* makeSteadyCache(sizeOf(one.home.pathOf("data")), "2 seconds")
     all.set(keyOf(record), { ...one, sizeBytes })
     yield* FiberMap.run(polls, keyOf(record), one.poll)
   })

@@ -1,4 +1,5 @@
 /** Keeps the versions in a replica's record up to date, and compares a program with them before a start. */
+import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
 import { Effect } from "effect"
 
 import { seriesOf } from "../../core/releases.ts"
@@ -46,5 +47,5 @@ export const followVersions = Effect.fnUntraced(function* ({ engine }: HostParts
     if (engineVersion !== before.engineVersion || groupVersion !== before.groupVersion)
       yield* home.save({ engineVersion, groupVersion })
   })
-  return yield* Effect.cachedWithTTL(follow, "5 seconds")
+  return (yield* makeSteadyCache(follow, "5 seconds")).get
 })

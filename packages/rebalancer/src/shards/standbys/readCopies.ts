@@ -4,6 +4,7 @@
  */
 import { stalenessMillisOf } from "@coterie/election"
 import type { NodeId } from "@coterie/membership"
+import { makeSteadyCache } from "@coterie/membership/internal/monotonicCache"
 import { unknownAmong } from "@coterie/membership/internal/options"
 import { type Context, Deferred, Duration, Effect, Latch, Metric, Result, Schedule, Schema } from "effect"
 
@@ -86,7 +87,7 @@ const readsMade = (kind: string, outcome: string) =>
 /** A reader. When the scope closes, it ends the open reads at once. */
 export const makeReader = Effect.fnUntraced(function* (given: ReadRoute) {
   // One request for news serves all reads that wait. No read may interrupt it for the others.
-  const refresh = Effect.uninterruptible(yield* Effect.cachedWithTTL(given.refresh, "50 millis"))
+  const refresh = Effect.uninterruptible((yield* makeSteadyCache(given.refresh, "50 millis")).get)
   const route = { ...given, refresh }
   const { count, local, name } = route
   const context = yield* Effect.context()
