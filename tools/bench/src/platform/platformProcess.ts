@@ -36,12 +36,9 @@ const boot = async (id: string): Promise<Machine> => {
   machine.addSystemDisk(16_000)
   fs.cpSync(files, machine.etc, { recursive: true })
   const config = fs.readFileSync(join(files, `coterie-${id}.yaml`), "utf8")
-  fs.writeFileSync(
-    join(machine.etc, "coterie.yaml"),
-    onSharedProcessors(config).replace(/^api:.*/m, "$&\n  grantEveryLocalUser: viewer")
-  )
+  fs.writeFileSync(join(machine.etc, "coterie.yaml"), onSharedProcessors(config))
   machines.push(machine)
-  await machine.start(() => askAgent(id, "/readyz"), false)
+  await machine.start(() => askAgent(machine, "/readyz"), false)
   return machine
 }
 
@@ -91,7 +88,9 @@ const unrest = async (wanted: number): Promise<string | undefined> => {
   const counts = machines.map((machine) => replicasOn(machine).length)
   if ((wanted > 1 && counts.includes(0)) || counts.reduce((sum, count) => sum + count) !== 3 * wanted)
     return `the nodes have ${counts.join(", ")} replicas`
-  const { groups: all, moves, nodes, planned } = JSON.parse(await askAgent("n1", "/v1/replicas")) as Report
+  const [first] = machines
+  if (first === undefined) return "no machine runs"
+  const { groups: all, moves, nodes, planned } = JSON.parse(await askAgent(first, "/v1/replicas")) as Report
   if (nodes.filter(({ state }) => state === "up").length < machines.length) return "a node is not up"
   const ok = all.filter(({ state }) => state === "ok").length
   const open = moves.length + planned.length

@@ -1,6 +1,7 @@
 /** What a node has used since its boot, from `/proc` and its agent's metrics. */
 import { execFile } from "node:child_process"
 import { readFileSync } from "node:fs"
+import { join } from "node:path"
 import { promisify } from "node:util"
 
 import type { Machine } from "@coterie/tools-trials/replicas/builtIn/Machine"
@@ -12,8 +13,10 @@ import type { NodeCost } from "./PlatformRun.ts"
 const tickMillis = 10
 
 /** The files of `init` keep the API on the machine's loopback. */
-export const askAgent = async (id: string, path: string): Promise<string> => {
-  const words = [`--net=/run/netns/${id}`, "curl", "-fsS", "--noproxy", "*", `http://127.0.0.1:7480${path}`]
+export const askAgent = async ({ etc, id }: Machine, path: string): Promise<string> => {
+  const token = readFileSync(join(etc, "operator.token"), "utf8").trim()
+  const curl = ["curl", "-fsS", "--noproxy", "*", "--oauth2-bearer", token, `http://127.0.0.1:7480${path}`]
+  const words = [`--net=/run/netns/${id}`, ...curl]
   return (await promisify(execFile)("nsenter", words, { maxBuffer: 2 ** 26 })).stdout
 }
 
@@ -32,7 +35,7 @@ export const readNode = async (machine: Machine): Promise<NodeCost & { readonly 
   const { id } = machine
   const agent = readProcess(agentOn(machine))
   const replicas = replicasOn(machine).map(readProcess)
-  const metrics = await askAgent(id, "/metrics")
+  const metrics = await askAgent(machine, "/metrics")
   const requests = metrics.matchAll(/^\w*(?:etcd|rqlite)_requests_total\{.*path="([^"]*)".*\} (\d+)/gm)
   return {
     node: id,
