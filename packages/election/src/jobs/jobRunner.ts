@@ -1,5 +1,5 @@
-import { checkOptions } from "@coterie/membership/internal/options"
 /** The jobs of one process: gives each tick an election of its own, and ends them in order when the process stops. */
+import { checkOptions } from "@coterie/membership/internal/options"
 import { Cause, Deferred, Duration, Effect, Exit, Fiber, Predicate } from "effect"
 
 import { DeathProofs } from "../deaths/DeathProofs.ts"

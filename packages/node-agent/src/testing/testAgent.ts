@@ -1,9 +1,9 @@
+/** One agent of a test cluster: its configuration file, and one run from that file. */
 import { join } from "node:path"
 
 import { Election } from "@coterie/election"
 import type { NodeId } from "@coterie/membership"
 import { seedsMax } from "@coterie/membership/internal/core/clusterLimits"
-/** One agent of a test cluster: its configuration file, and one run from that file. */
 import * as NodeFileSystem from "@effect/platform-node/NodeFileSystem"
 import { Clock, Context, Duration, Effect, Layer, Predicate } from "effect"
 import type { HttpServer } from "effect/http"

@@ -1,5 +1,5 @@
-import { monotonicMillis } from "@coterie/membership"
 /** Rounds of probes over a link. */
+import { monotonicMillis } from "@coterie/membership"
 import { Duration, Effect } from "effect"
 
 import type { LocalityOptions } from "../../LocalityOptions.ts"

@@ -1,7 +1,7 @@
+/** Starts the agents' election, and provides it to the features and to the libraries' layers. */
 import { hash } from "node:crypto"
 import { join } from "node:path"
 
-/** Starts the agents' election, and provides it to the features and to the libraries' layers. */
 import { answerFollowers, campaign, Election, LeaderLease, LeaderNote, makeClusterLeader } from "@coterie/election"
 import { countsInFile } from "@coterie/election/internal/stateFile"
 import { Membership } from "@coterie/membership"

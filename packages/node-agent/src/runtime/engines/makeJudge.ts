@@ -1,9 +1,9 @@
-import type { Finding } from "@coterie/election"
-import { findingKey, shellLine } from "@coterie/election/rules"
 /**
  * Diagnoses readings, and counts how long each finding has lasted. On a platform, only the agents beside a group watch
  * it all the time, so they tell the others those ages.
  */
+import type { Finding } from "@coterie/election"
+import { findingKey, shellLine } from "@coterie/election/rules"
 import { type Member, Membership, monotonicMillis, PeerCall } from "@coterie/membership"
 import { Effect, Schema } from "effect"
 

@@ -1,8 +1,8 @@
-import type { ClusterView } from "../../../engines/EngineHealth.ts"
 /**
  * Decides how often an agent checks the engine in the background. A check may query each group and each agent, so large
  * clusters check less often.
  */
+import type { ClusterView } from "../../../engines/EngineHealth.ts"
 import { hasProblem } from "../../../engines/groups/core/polledGroups.ts"
 import type { AgentObservation } from "../../../engines/groups/Observation.ts"
 import { confirmMillis } from "../../../runtime/engines/core/checkPace.ts"

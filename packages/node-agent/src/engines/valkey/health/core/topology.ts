@@ -1,5 +1,5 @@
-import { hasSlot } from "../../driver/core/slots.ts"
 /** A Valkey Cluster and its agents, as the rules about drains, pins and problems see them. */
+import { hasSlot } from "../../driver/core/slots.ts"
 import type { ValkeyServer, ValkeyShard } from "../../driver/ValkeyCluster.ts"
 
 export type Server = ValkeyServer
