@@ -1,3 +1,4 @@
+// @effect-diagnostics missingEffectError:off
 /** The store in real servers. `trial:election -- --over redis` has the failovers and cuts. */
 import dns from "node:dns"
 import { connect, createServer } from "node:net"

@@ -1,3 +1,4 @@
+// @effect-diagnostics effectFnImplicitAny:off missingEffectContext:off
 /** Each refusal of the executor, through each command and loop that hands a group over. */
 import { GroupMembers, InMemoryGroups, Unavailable } from "@coterie/election"
 import { makeSwimMemoryNetwork } from "@coterie/membership/testing"
