@@ -51,7 +51,7 @@ export const decodeServerInfo = (info: unknown): Effect.Effect<ServerInfo, Proto
 const greetingMax = 262_144
 
 /** Host and port of an address such as `nats://127.0.0.1:4222` or `127.0.0.1:4222`. */
-export const parseAddress = (address: string): { readonly host: string; readonly port: number } => {
+const parseAddress = (address: string): { readonly host: string; readonly port: number } => {
   const url = new URL(address.includes("://") ? address : `nats://${address}`)
   return { host: url.hostname.replace(/^\[|\]$/g, ""), port: url.port === "" ? 4222 : Number(url.port) }
 }
