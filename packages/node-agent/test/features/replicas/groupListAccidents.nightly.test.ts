@@ -123,11 +123,11 @@ it.effect("a node obeys no deletion of a deposed coordinator", () =>
   Effect.gen(function* () {
     const { calls, has, replicas } = yield* withAcme("voter")
     const deleted = { deleted: [replicas[0].spec.id], abandoned: [] }
-    yield* reportCall.call(calls(), "n3", { token: 2 ** 40 })
-    yield* reportCall.call(calls(), "n3", { token: 2 ** 40 - 1, deleted })
+    yield* reportCall.call(calls(), "n3", { token: 2 ** 52 })
+    yield* reportCall.call(calls(), "n3", { token: 2 ** 52 - 1, deleted })
     yield* Effect.sleep("2 seconds")
     assert.lengthOf(replicas, 3)
-    yield* reportCall.call(calls(), "n3", { token: 2 ** 40, deleted })
+    yield* reportCall.call(calls(), "n3", { token: 2 ** 52, deleted })
     yield* has(2)
   }).pipe(quickly)
 )
