@@ -76,7 +76,7 @@ const makeHistory = Effect.fnUntraced(function* (strategy, seed) {
       yield* cluster.command(other, `undrain ${node}`)
     })
   }
-  yield* cluster.until(Effect.sync(() => history.runs.length > 2))
+  yield* cluster.until(Effect.sync(() => history.runs.some(isLong)))
   for (const kind of yield* Random.shuffle(Object.keys(faults))) {
     // Half of the faults begin within milliseconds of a tick, when its writes are under way.
     const toTick = 10_000 - ((yield* Clock.currentTimeMillis) % 10_000)
