@@ -134,7 +134,7 @@ export const mistakes = {
     wrong: "duration: Infinity,"
   },
   "false-proof-of-a-host": {
-    found: { workload: "shards", seed: 37, rule: "twoOwners" },
+    found: { workload: "shards", seed: 47_633_254, rule: "twoOwners" },
     file: "/coordinator/core/endedRuns.ts",
     // The proof of one death counts for every host in the record.
     right: "deaths.get(proof)",
