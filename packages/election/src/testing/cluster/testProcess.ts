@@ -42,7 +42,9 @@ interface TestProcessOptions<A, E, R> {
 }
 
 /** Starts a process with its own scheduler, timers, random numbers and metrics. */
-export const startTestProcess = Effect.fnUntraced(function* <A, E, R>(options: TestProcessOptions<A, E, R>) {
+export const startTestProcess = Effect.fnUntraced(function* <A, E, R>(
+  options: TestProcessOptions<A, E, R>
+): Effect.fn.Return<TestProcess<A, E>, never, R> {
   const { attach, index, machine, seed, self } = options
   const { halt, interruptAll, interruptHalted, resume, services } = yield* makeHaltableRuntime
   const clock = yield* Clock.Clock
@@ -89,5 +91,5 @@ export const startTestProcess = Effect.fnUntraced(function* <A, E, R>(options: T
       interruptHalted()
       return Scope.close(scope, Exit.void)
     }).pipe(Effect.ensuring(freeAddress), Effect.ensuring(interruptAll))
-  } satisfies TestProcess<A, E>
+  }
 })
