@@ -1,5 +1,4 @@
 /** A Valkey Cluster and its agents, as the rules about drains, pins and problems see them. */
-import { hasSlot } from "../../driver/core/slots.ts"
 import type { ValkeyServer, ValkeyShard } from "../../driver/ValkeyCluster.ts"
 
 export type Server = ValkeyServer
@@ -35,6 +34,6 @@ export const primaryIn = ({ primary, servers = [], slots }: Shard): Server | und
     ? servers.find(({ role }) => role === "primary" && slots > 0)
     : servers.find(({ address, role }) => role === "primary" && address === primary)
 
-/** The shard that owns a slot. */
+/** The shard that owns a slot. It does without the driver's `hasSlot`, because agents without Valkey load this file. */
 export const ownerOf = (shards: ReadonlyArray<Shard>, slot: number): Shard | undefined =>
-  shards.find(({ ranges = [] }) => hasSlot(ranges, slot))
+  shards.find(({ ranges = [] }) => ranges.some(({ first, last }) => first <= slot && slot <= last))
