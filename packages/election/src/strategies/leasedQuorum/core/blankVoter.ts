@@ -13,7 +13,7 @@
  *    doubts its own, and votes under the other meanwhile (`earlierSettings.ts`).
  *
  * A sitting leader gets the vote at once, so that a new voter does not interrupt its term: while its lease runs, no
- * other leader exists.
+ * other leader exists. Rule 1 can still end the wait after that.
  */
 import { isSameList } from "./changedList.ts"
 import { mayPrecede } from "./earlierSettings.ts"
@@ -25,9 +25,11 @@ import type { LeaseAnswer, LeaseMessage } from "./leaseMessages.ts"
 /** Applies rule 1 once no voter is awaited any more. */
 export const withAwaited = (state: LeasedQuorumState, awaited: ReadonlyArray<string>): LeasedQuorumState => {
   const { acceptor } = state
-  if (awaited.length > 0 || acceptor.promised > 0) return { ...state, awaited }
+  if (awaited.length > 0 || !acceptor.startedBlank) return { ...state, awaited }
   const bootUntilMillis = state.startedMillis
-  return { ...state, awaited, acceptor: { ...acceptor, isUnsure: false, bootUntilMillis, lastingMillis: 0 } }
+  // A leader that this voter has joined meanwhile may have given out leases.
+  const lastingMillis = acceptor.promised > 0 ? acceptor.lastingMillis : 0
+  return { ...state, awaited, acceptor: { ...acceptor, isUnsure: false, bootUntilMillis, lastingMillis } }
 }
 
 /** Notes what a message from a member with our settings shows. */
@@ -37,20 +39,23 @@ export const hearWhileBlank = (
   message: LeaseMessage,
   nowMillis: number
 ): Step => {
-  if (before.acceptor.promised > 0 || message._tag === "Release") return [before, nothing]
-  const state = { ...before, heardWhileBlank: new Map(before.heardWhileBlank).set(from, message.run) }
+  const isBlank = before.acceptor.promised === 0
+  const isAwaited = before.awaited.includes(from)
+  if (message._tag === "Release" || !(isBlank || (isAwaited && message._tag === "Answer"))) return [before, nothing]
+  const state = isBlank
+    ? { ...before, heardWhileBlank: new Map(before.heardWhileBlank).set(from, message.run) }
+    : before
   const queries = (ids: ReadonlyArray<string>, fields = {}) =>
     ids.map((to) => ({ _tag: "Send", to, message: { ...request(state, "query", 0, nowMillis), ...fields } }) as const)
   // Only a response proves that the sender was blank after our start. Asking back saves waiting for the next round.
   if (message._tag === "Request") {
-    const isNews = state.acceptor.isUnsure ? state.awaited.includes(from) : state.peers.get(from)?.withholds === true
+    const isNews = state.acceptor.isUnsure ? isAwaited : state.peers.get(from)?.withholds === true
     const mayAskBack = message.kind === "query" && message.asksBack !== true
     return [state, queries(isNews && mayAskBack ? [from] : [], { asksBack: true })]
   }
   if (message.asker !== state.run || message.doubtsList === true) return [state, nothing]
-  const isAwaited = state.awaited.includes(from)
   // A voter that was blank at first may have voted since.
-  const informs = message.promised > 0 && (isAwaited || state.acceptor.isUnsure)
+  const informs = isBlank && message.promised > 0 && (isAwaited || state.acceptor.isUnsure)
   const informed = informs ? waitingOut(state, message.earlierLeaseMillis ?? 0) : state
   if (!isAwaited || (message.promised > 0 && message.wasBlank !== true)) return [informed, nothing]
   const awaited = state.awaited.filter((id) => id !== from)
