@@ -115,7 +115,8 @@ describe("repository", () => {
   })
 
   it("reads no finding's sentences, but its code and fields", () => {
-    const sentence = String.raw`\b(?:summary|remedy)`
+    // A step that was `sent` has a summary too, and is no finding.
+    const sentence = String.raw`(?<!\bsent\??\.)\b(?:summary|remedy)`
     const reads = new RegExp(
       [
         String.raw`${sentence}\??\.(?:includes|startsWith|endsWith|replace|replaceAll|match|split|slice|indexOf)\(`,

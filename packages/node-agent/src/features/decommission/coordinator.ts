@@ -1,5 +1,5 @@
 /** The agent that leads carries the operations out. Whichever agent leads next goes on from the stored intent. */
-import type { Election } from "@coterie/election"
+import type { Election, Finding } from "@coterie/election"
 import { monotonicMillis } from "@coterie/membership"
 import { Effect, Latch, Semaphore, Stream } from "effect"
 
@@ -17,7 +17,7 @@ import { joinOf } from "./newAgent.ts"
 import { type Latest, shareOperationStatus, statusOf } from "./operationStatus.ts"
 import type { OperationStore } from "./OperationStore.ts"
 import type { Progress } from "./responses.ts"
-import { renewDrains, type Returned, watchDecommissioned } from "./returnedNodes.ts"
+import { renewDrains, watchDecommissioned } from "./returnedNodes.ts"
 import type { VoteMover } from "./votes/moveVotes.ts"
 
 /** Time between two checks for decommissioned nodes that are back. */
@@ -36,7 +36,7 @@ export const makeCoordinator = Effect.fnUntraced(function* (
   const lock = yield* Semaphore.make(1)
   const ordered = Latch.makeUnsafe()
   let latest: Latest | undefined
-  let returned: Returned = []
+  let returned: ReadonlyArray<Finding> = []
   let stored: ReadonlyArray<Operation> = []
   // An undrain of a decommissioned node is taken back at once.
   const news = listNews(() => stored).pipe(Stream.merge((yield* Overrides).changes))

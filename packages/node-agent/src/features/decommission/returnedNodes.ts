@@ -14,9 +14,6 @@ import { MemberDrivers } from "./MemberDrivers.ts"
 import { orderDrain } from "./parts/drainPart.ts"
 import { stepInEngine } from "./parts/enginePart.ts"
 
-/** One finding for each decommissioned node that is a member again. */
-export type Returned = ReadonlyArray<Finding>
-
 /**
  * Reads each group once, and returns a problem for each decommissioned node that is a member again. Also keeps their
  * drains up to date.
