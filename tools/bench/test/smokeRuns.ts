@@ -16,7 +16,7 @@ export const smokeRuns = {
   ],
   election: [
     "--rounds 1 --seconds 1 --system quorum --system raft",
-    /^\| killed +\| etcd's own Raft +\| \d+ ms/m,
+    /^\| lost with its machine +\| etcd's own Raft +\| \d+ ms/m,
     ["etcd"]
   ],
   entities: ["--rounds 1 --seconds 1", /^\| `EntityState` +\| [1-9][^]*^\| 300,000 +\| [1-9]/m, ["postgres"]],
