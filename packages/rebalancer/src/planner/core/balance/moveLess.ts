@@ -11,6 +11,7 @@ import { wasOn } from "../model/penalty.ts"
 import type { Search } from "../model/search.ts"
 import type { PlannerSettings } from "../model/settings.ts"
 import { isSmall } from "../repair/repack.ts"
+import { isTiny } from "../repair/spreadTiny.ts"
 import { anneal, movableRows, type Range } from "./anneal.ts"
 import { gainNeeded } from "./copyCost.ts"
 import { filledLevel } from "./fill.ts"
@@ -84,9 +85,11 @@ export const moveLess = (search: Search, settings: PlannerSettings, isReachable:
   const rows = movableRows(layout)
   const moved = rows.filter((row) => home[row] !== start[row])
   if (moved.length === 0) return
-  const tries = isEasy(layout)
-    ? triesMin
-    : Math.min(triesMin + triesPerMoved * moved.length * rows.length * nodes, triesMax)
+  // A tiny shard may be new, and was then placed for the time when it has grown. A short search may not take it back.
+  const tries =
+    isEasy(layout) && !moved.some((row) => isTiny(layout, row))
+      ? triesMin
+      : Math.min(triesMin + triesPerMoved * moved.length * rows.length * nodes, triesMax)
   const level = fullestIn(layout) <= 1 + settings.start ? Math.max(goal, fullestIn(layout)) : goal
   const range = rangeOf(layout, settings, (node) => Math.max(level, fullness(layout, node)))
   takeFirst(search, anneal(search, range, tries).toArray().toReversed(), isReachable)
