@@ -54,6 +54,8 @@ export interface ElectionRun {
    * would hide. Default false.
    */
   readonly nameless?: boolean
+  /** Whether the terms of the leased strategy follow the clock, as the product's do. Default false. */
+  readonly followsClock?: boolean
   /** Plants a false proof of death: see `MachinesOptions`. */
   readonly trustsTimeouts?: boolean
 }
@@ -80,6 +82,7 @@ export const runElection = ({ nodes, scenario, seed, strategy, ...changed }: Ele
   switch (strategy) {
     case "leased": {
       const machines = new Machines(placing, () => world.now)
+      const disks = changed.followsClock === true ? { files: [] } : {}
       const world: World<LeaseMessage, LeasedContender> = new World({
         ...common,
         start: (context, now) => {
@@ -89,6 +92,7 @@ export const runElection = ({ nodes, scenario, seed, strategy, ...changed }: Ele
           const nameless = changed.nameless ?? false
           return new LeasedContender(context, now, {
             ...working,
+            ...disks,
             nameless,
             ...(voters === undefined ? {} : { voters }),
             ...(!nameless && { process: machines.start(context.id) }),

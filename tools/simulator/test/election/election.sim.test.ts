@@ -180,7 +180,8 @@ describe("the simulator notices a broken rule", () => {
 
   it("a promise that does not survive a restart: still one leader, and rising tokens", () => {
     const scenario = forgetting(withoutClones(named("chaos")))
-    assert.deepStrictEqual(failuresOf(seedCount(40), { ...chaos, scenario }), [])
+    // A power cut on a shared machine takes every promise, so only the clock keeps the tokens rising.
+    assert.deepStrictEqual(failuresOf(seedCount(40), { ...chaos, scenario, followsClock: true }), [])
   })
 
   it("no run ids: a clone leads too", () => {
