@@ -16,7 +16,7 @@ it.live.skipIf(gates.some(({ available }) => !available))(
   () =>
     Effect.gen(function* () {
       const engines = ["rqlite", "etcd", "nats", "valkey", "redis"]
-      const results = yield* runSeeds({ engines, seeds: [1], parallel: engines.length })
+      const results = yield* runSeeds({ engines, seeds: [1], parallel: 2 })
       const failed = results.filter(({ failures }) => failures.length > 0)
       assert.isEmpty(failed, ["npm run trial:diagnosis -- --seed 1", ...failed.map(describeSeed)].join("\n"))
     }),

@@ -25,8 +25,8 @@ const firstShare = 0.6
 const peerShare = 0.45
 const lastShare = 0.95
 
-/** A healthy cluster is checked within 3 s. */
-const dataTimeoutMax = Duration.millis(1500)
+/** The share that reading the members' data takes at most. */
+const dataShare = 0.5
 
 /** Behind NAT a host may not reach its own public address, so a timeout proves nothing, and is not waited for long. */
 const announcedTimeoutMax = Duration.millis(500)
@@ -83,7 +83,7 @@ export const makeSurveyCluster = <State extends NodeState, Data>(
     const data = readsData
       ? yield* reader.askData(
           atOwnAddresses(view, announcedSilence ? undefined : announcedToTry(first)),
-          Duration.min(yield* until(due), dataTimeoutMax),
+          Duration.min(yield* until(due), Duration.times(timeout, dataShare)),
           isFileDamaged
         )
       : undefined

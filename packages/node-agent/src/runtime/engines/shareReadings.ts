@@ -25,10 +25,12 @@ const readingsCall = PeerCall.make({
 /** Inspects an engine that has `inspect`, and gives up if its driver overruns the timeout. */
 export const inspectWithin = (
   session: () => EngineSession,
-  options: Pick<InspectOptions, "groups" | "isFileDamaged" | "maxAge" | "readsData">
+  options: Pick<InspectOptions, "groups" | "isFileDamaged" | "maxAge" | "readsData">,
+  patience = 1
 ): Effect.Effect<EngineReading, EngineProblem> =>
   Effect.suspend(() => {
-    const { inspect, inspectTimeout: timeout = usualInspectTimeout } = session()
+    const { inspect, inspectTimeout = usualInspectTimeout } = session()
+    const timeout = Duration.times(inspectTimeout, patience)
     const duration = Duration.sum(timeout, Duration.seconds(1))
     const late = Effect.fail<EngineProblem>({
       kind: "TimedOut",
@@ -39,11 +41,26 @@ export const inspectWithin = (
     )
   })
 
+/**
+ * Members that are 250 ms away use up the usual time before their data is compared, and without that comparison a far
+ * leader would never be moved. So a slow inspection that all members have answered gets a second, longer try.
+ */
+const inspectData = Effect.fnUntraced(function* (session: () => EngineSession) {
+  const [took, reading] = yield* Effect.timed(inspectWithin(session, { readsData: true }))
+  const lackedTime =
+    Duration.isGreaterThanOrEqualTo(Duration.times(took, 2), session().inspectTimeout ?? usualInspectTimeout) &&
+    reading.members.every(({ silence }) => silence === undefined) &&
+    reading.unchecked.some(({ blocks }) => blocks?.handover !== undefined)
+  return lackedTime
+    ? yield* Effect.orElseSucceed(inspectWithin(session, { readsData: true }, 3), () => reading)
+    : reading
+})
+
 /** The reader of an engine's session. */
 export const readerOf = (session: () => EngineSession, label?: string): EngineReader => {
   const { inspect, rearrange } = session()
-  const read = (readsData: boolean) => inspect && inspectWithin(session, { readsData })
-  return { label, rearrange, read: read(false), readThoroughly: read(true) }
+  const read = inspect && inspectWithin(session, { readsData: false })
+  return { label, rearrange, read, readThoroughly: inspect && inspectData(session) }
 }
 
 /** A failure of the reader is part of the result. */

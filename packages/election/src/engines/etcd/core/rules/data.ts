@@ -36,7 +36,7 @@ export const diverged = rule({
   page: {
     meaning:
       "A member's data differs from that of the others, so clients get different answers from different members.",
-    seen: "Linearizable reads return different revisions, which needs permission to read the key `coterie/reads`. `check` also has each member hash a database of up to 100 MB, for at most 1.5 s. With authentication, that needs the role `root`.",
+    seen: "Linearizable reads return different revisions, which needs permission to read the key `coterie/reads`. `check` also has each member hash a database of up to 100 MB, for at most 1.5 s by default. With authentication, that needs the role `root`.",
     remedy:
       "Compare the members with `etcdctl endpoint hashkv --cluster`, and back up both sides. Replace the member with the wrong data. If the minority has the right data, restore the whole cluster from it."
   }

@@ -8,7 +8,8 @@ import { differingComputed, differingData, oddSizes, oddSizesUnderWrites, varyin
 import { currentOf, type RqliteFacts } from "../RqliteFacts.ts"
 import { differingSettings } from "../settings.ts"
 
-const reading = "`check` reads databases of up to 100 MB, for at most 1.5 s, which needs the permission `query`."
+const reading =
+  "`check` reads databases of up to 100 MB, for at most 1.5 s by default, which needs the permission `query`."
 
 const corrupt = rule({
   code: "rqlite.corrupt",
