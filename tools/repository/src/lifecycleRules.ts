@@ -30,9 +30,7 @@ const rules = [
       [`${replicas}node/checkedHost.ts`, 4],
       ["features/processHost/layer.ts", 4],
       ["features/processHost/hostedReplicas.ts", 4],
-      ["features/processHost/removedReplicas.ts", 2],
-      // The name of one of Node's async hooks.
-      ["testing/realWork.ts", 1]
+      ["features/processHost/removedReplicas.ts", 2]
     ]),
     remedy: `call deleteReplica of ${replicas}node/deletions.ts with a proof`
   },

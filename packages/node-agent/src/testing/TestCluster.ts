@@ -21,7 +21,6 @@ import type { AnyEvent } from "../runtime/events/AgentEvent.ts"
 import { EventLog } from "../runtime/events/EventLog.ts"
 import type { StatusReport } from "../runtime/status/responses.ts"
 import { apiUrl, makeMemoryApi } from "./memoryApi.ts"
-import { watchRealWork } from "./realWork.ts"
 import { runCommand } from "./runCommand.ts"
 import { addressIn, testAgent, testConfig } from "./testAgent.ts"
 
@@ -104,7 +103,6 @@ const make = Effect.fnUntraced(function* <F extends Feature>(
   const options = yield* checkOptions("TestCluster", ClusterOptions, input, ["agent", "config", "parts"])
   yield* checkAgent(input.agent)
   const layout = { ...options, folder: yield* temporaryFolder }
-  const { hold, idle } = yield* watchRealWork
 
   const makeMachine = Effect.fnUntraced(function* (self: NodeId, index: number) {
     const file = join(layout.folder, `node-${index + 1}.json`)
@@ -131,14 +129,14 @@ const make = Effect.fnUntraced(function* <F extends Feature>(
         : Effect.succeed(machine)
     })
 
-  const loadedAtOnce = (feature: Feature): Feature => {
-    const layer = feature.layer?.bind(feature)
-    return layer === undefined ? feature : { ...feature, layer: (config, parts) => hold(() => layer(config, parts)) }
-  }
   let isRunning = false
   const { cluster, finish } = yield* startTestCluster(options, {
     addressOf: (node) => addressIn(layout, node),
-    attach: Effect.fnUntraced(function* (self, transport) {
+    attach: Effect.fnUntraced(function* (self, transport, hold) {
+      const loadedAtOnce = (feature: Feature): Feature => {
+        const layer = feature.layer?.bind(feature)
+        return layer === undefined ? feature : { ...feature, layer: (...given) => hold(() => layer(...given)) }
+      }
       const { api, features, file } = yield* machineOf(self)
       const parts = input.parts?.(self)
       yield* refuseUnknown(
@@ -154,8 +152,7 @@ const make = Effect.fnUntraced(function* <F extends Feature>(
         apiServer: yield* api.attach,
         shouldDrain: () => isRunning
       })
-    }),
-    idle
+    })
   })
   isRunning = true
   yield* Effect.addFinalizer(() => Effect.sync(() => (isRunning = false)))

@@ -6,6 +6,7 @@ import { Clock, Context, type Duration, Effect, Exit, Fiber, Layer, Option, Rand
 import { VirtualMachine } from "../../deaths/core/VirtualMachine.ts"
 import { Election } from "../../Election.ts"
 import { makeLibraryNodes } from "./libraryNode.ts"
+import { type Hold, watchRealWork } from "./realWork.ts"
 import { testNetworks, type TestTransport } from "./testNetwork.ts"
 import { startTestProcess, type TestNodeServices, type TestProcess } from "./testProcess.ts"
 import { fail, makeWaits } from "./testWaits.ts"
@@ -108,20 +109,23 @@ const startDelayMillisMax = 300
 interface TestProgram<A, E, R> {
   readonly addressOf: (node: NodeId) => string
   /** Returns a node's layer, at each of its starts. The scope closes when the node stops or crashes. */
-  readonly attach: (self: NodeId, transport: TestTransport) => Effect.Effect<Layer.Layer<A, E, R>, never, Scope.Scope>
-  /** Waits for real work that must take no virtual time. */
-  readonly idle: Effect.Effect<void>
+  readonly attach: (
+    self: NodeId,
+    transport: TestTransport,
+    hold: Hold
+  ) => Effect.Effect<Layer.Layer<A, E, R>, never, Scope.Scope>
 }
 
 /** Starts the nodes of any program. `finish` runs an effect outside of the nodes, and advances the clock meanwhile. */
 export const startTestCluster = Effect.fnUntraced(function* <A, E, R>(
   options: typeof ClusterOptions.Type,
-  { addressOf, attach, idle }: TestProgram<A | TestNodeServices, E, R>
+  { addressOf, attach }: TestProgram<A | TestNodeServices, E, R>
 ) {
   const { nodes, seed } = options
   if (!("adjust" in (yield* Clock.Clock))) return yield* fail("needs a TestClock; provide TestClock.layer()")
   const shared = yield* Effect.context<R>()
   const network = yield* testNetworks[options.membership]
+  const { hold, idle } = yield* watchRealWork
   const { advance, finish, poll, settle } = yield* makeWaits(options.timeout, seed, idle)
   const machines = new Map<string, VirtualMachine>()
   const places = new Map(Object.entries(options.machines))
@@ -162,7 +166,7 @@ export const startTestCluster = Effect.fnUntraced(function* <A, E, R>(
     const machine = machines.get(place) ?? new VirtualMachine()
     machines.set(place, machine)
     const index = started.length
-    const attached = Effect.flatMap(network.attach(addressOf(self)), (transport) => attach(self, transport))
+    const attached = Effect.flatMap(network.attach(addressOf(self)), (transport) => attach(self, transport, hold))
     const own = { self, machine, index, attach: attached, seed: `${seed} ${index}` }
     const process = yield* Effect.provideContext(startTestProcess(own), shared)
     running.set(self, process)
@@ -297,8 +301,7 @@ const make = Effect.fnUntraced(function* <A, E, R>(
   const libraryNode = makeLibraryNodes(options.nodes, options.voters ?? options.nodes.slice(0, 3))
   const { cluster } = yield* startTestCluster<A, E, Exclude<R, TestNodeServices>>(options, {
     addressOf: (node) => node,
-    attach: (self, transport) => Effect.sync(() => Layer.provideMerge(input.layer(self), libraryNode(self, transport))),
-    idle: Effect.void
+    attach: (self, transport) => Effect.sync(() => Layer.provideMerge(input.layer(self), libraryNode(self, transport)))
   })
   return cluster
 })

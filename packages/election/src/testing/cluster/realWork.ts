@@ -1,8 +1,11 @@
-/** Agents write real files and load modules. The clock waits for both, so a slow machine lets no lease expire. */
+/** Nodes may write real files and load modules. The clock waits for both, so a slow machine lets no lease expire. */
 import { createHook } from "node:async_hooks"
 import { setImmediate as nextTurn, setTimeout as pause } from "node:timers/promises"
 
 import { Effect } from "effect"
+
+/** Holds the clock while `load` runs. A test runner may load modules through another thread. */
+export type Hold = <A>(load: () => A | Promise<A>) => Promise<A>
 
 /** Watches the file operations of this process until the scope closes. */
 export const watchRealWork = Effect.gen(function* () {
@@ -32,7 +35,6 @@ export const watchRealWork = Effect.gen(function* () {
   }
   return {
     idle: Effect.suspend(() => (hasWorked ? Effect.promise(untilQuiet) : Effect.void)),
-    /** Holds the clock while `load` runs. A test runner may load modules through another thread. */
     hold: <A>(load: () => A | Promise<A>): Promise<A> => {
       const loading = Promise.try(load)
       begin(loading)
