@@ -217,21 +217,23 @@ export class Tenant {
    */
   async #keepWriting(all: () => ReadonlyArray<string>, mayRefuse: boolean): Promise<void> {
     const busyUntilMs = new Map<string, number>()
-    const writeAt = async ([url, ...others]: ReadonlyArray<string>): Promise<void> => {
+    const writeAt = async ([url, ...others]: ReadonlyArray<string>, skipsBusy: boolean): Promise<void> => {
       if (url === undefined) return
       busyUntilMs.set(url, this.#timeline.now() + 1000)
       const failure = await this.#write(url).then(() => undefined, String)
       busyUntilMs.delete(url)
       if (failure === undefined) return
-      // A machine without a voter refuses the connection.
-      if (mayRefuse && others.length > 0 && failure.includes("ECONNREFUSED")) return writeAt(others)
+      // A machine without a voter refuses the connection. If all voters are busy, only such machines are left.
+      if (mayRefuse && (others.length > 0 || skipsBusy) && failure.includes("ECONNREFUSED"))
+        return writeAt(others, skipsBusy)
       this.failures.push(failure)
     }
     for (; !this.#stop.signal.aborted; await pause(writeEveryMs)) {
       if (this.isResting) continue
-      const urls = all().filter((url) => (busyUntilMs.get(url) ?? 0) <= this.#timeline.now())
+      const known = all()
+      const urls = known.filter((url) => (busyUntilMs.get(url) ?? 0) <= this.#timeline.now())
       const first = this.#sent % urls.length
-      void writeAt([...urls.slice(first), ...urls.slice(0, first)])
+      void writeAt([...urls.slice(first), ...urls.slice(0, first)], urls.length < known.length)
     }
   }
 
