@@ -50,6 +50,7 @@ export const nightlyParts: Readonly<Record<string, Part>> = {
   platform: { paths: /^packages\/node-agent\/test\/(features|e2e\/systemd)\//, cores: 0.7 },
   ui: { paths: /^packages\/node-agent\/test\/(ui|dev)\//, cores: 1 },
   agent: { paths: /^packages\/node-agent\//, cores: 0.7 },
+  "host-trials": { paths: /^tools\/trials\/test\/replicas\/builtIn\//, cores: 2 },
   "platform-trials": { paths: /^tools\/trials\/test\/replicas\//, cores: 2 },
   smoke: { paths: /^tools\/\w+\/test\/smoke\./, cores: 1 },
   trials: { paths: /^tools\/(trials|bench|wan|engines)\//, cores: 1 },

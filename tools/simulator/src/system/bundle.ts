@@ -67,7 +67,9 @@ export const bundle = async (entry: URL, mistake?: Mistake): Promise<(process: P
   return (process, world) => {
     const exports = {}
     const globals = globalsOf(process, world)
-    const global = Object.create(globalThis, Object.getOwnPropertyDescriptors(globals)) as unknown
+    // Modules keep process-wide state under symbols. That of this real process must not reach a simulated one.
+    const hidden = Object.fromEntries(Object.getOwnPropertySymbols(globalThis).map((key) => [key, undefined]))
+    const global = Object.create(globalThis, Object.getOwnPropertyDescriptors({ ...hidden, ...globals })) as unknown
     const given = globalNames.map((name) => globals[name])
     Reflect.apply(evaluate, undefined, [exports, builtinsOf(process, globals), global, ...given])
     return exports

@@ -1,3 +1,4 @@
+import { untilProcessStops } from "@coterie/election/-/src/lead/untilProcessStops.ts"
 import { assert, describe, it } from "vitest"
 
 import { runSystem } from "../../src/system/run.ts"
@@ -53,6 +54,15 @@ describe("the real code in the simulator", () => {
       assert.strictEqual((await runSystem(run)).traceHash, traceHash)
     }
   )
+
+  it("runs the same after this process has used the product itself", async () => {
+    const run = { workload: "lead", seed: firstSeed, stopAt: 50 }
+    const { traceHash } = await runSystem(run)
+    untilProcessStops().ended()
+    const after = await runSystem(run)
+    assert.deepStrictEqual(after.violations, [])
+    assert.strictEqual(after.traceHash, traceHash)
+  })
 
   it("stops in order during a start", async () => {
     for (const stopAt of hasAllSeeds ? seedsFrom(1, 60) : [1, 4, 10, 25])
