@@ -64,12 +64,12 @@ describe("agents that have a majority and no leader", () => {
   it.effect("are a trouble once an election has had its time", () =>
     Effect.gen(function* () {
       const fleet = yield* startFleet({ election: { strategy: "voters", lease: "40s" } })
-      yield* fleet.looks(1)
-      const blocks = fleet.agentAt("far")
-      const stuck = {
-        ...(blocks.election ?? assert.fail("no election")),
-        changes: Stream.succeed({ leader: undefined, term: 0 })
-      }
+      const election = fleet.agentAt("far").election ?? assert.fail("no election")
+      // The votes go to real files, and the clock does not wait for those.
+      yield* Effect.repeat(Effect.andThen(fleet.looks(1), election.leadership), {
+        until: ({ leader }) => leader !== undefined
+      })
+      const stuck = { ...election, changes: Stream.succeed({ leader: undefined, term: 0 }) }
       const services = fleet.services("far")
       const leaderless = { ...Context.get(services, AgentElection), ...(yield* timeLeaderless(stuck)) }
       const source = yield* groupProblems([]).pipe(
