@@ -97,17 +97,14 @@ describe("an alarm rings once, at its time", () => {
     })
   )
 
-  it.effect(
-    "from a later load, and a shard at rest loads every five minutes",
-    () =>
-      Effect.gen(function* () {
-        const { ask, loads, rings, until } = yield* start()
-        yield* ask(timer().Set({ at: 10.5 * minute }))
-        loads.length = 0
-        yield* until(11 * minute)
-        assert.deepStrictEqual([rings, loads.length], [[["ann", 10.5 * minute]], 2 * Timers.shards])
-      }),
-    60_000
+  it.effect("from a later load, and a shard at rest loads every five minutes", () =>
+    Effect.gen(function* () {
+      const { ask, loads, rings, until } = yield* start()
+      yield* ask(timer().Set({ at: 10.5 * minute }))
+      loads.length = 0
+      yield* until(11 * minute)
+      assert.deepStrictEqual([rings, loads.length], [[["ann", 10.5 * minute]], 2 * Timers.shards])
+    })
   )
 
   it.effect("if the call that stored it has died", () =>
