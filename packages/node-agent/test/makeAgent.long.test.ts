@@ -260,45 +260,42 @@ describe("a feature", () => {
     }).pipe(Effect.scoped, quiet)
   )
 
-  it.live(
-    "that throws or hangs degrades the status, and is still watched",
-    () =>
-      Effect.gen(function* () {
-        let isBroken = true
-        const flaky = Effect.suspend(() => (isBroken ? Effect.die(new Error("boom")) : Effect.void))
-        const faulty = defineFeature({
-          name: "faulty",
-          status: ["throws", "hangs", "works"].map(field),
-          layer: () =>
-            Layer.effectDiscard(
-              Effect.gen(function* () {
-                const status = yield* Status
-                yield* status.show(field("throws"), Effect.as(flaky, 1))
-                yield* status.show(field("hangs"), Effect.never)
-                yield* status.show(field("works"), Effect.succeed(7))
-                yield* status.reportProblems("throws", { read: Effect.as(flaky, { problems: [] }) })
-                yield* status.reportProblems("hangs", { read: Effect.never })
-              })
-            )
-        })
-        const custom = makeAgent([faulty])
-        const agent = yield* Layer.build(custom.layer(yield* custom.configFrom(alone)))
-        assert.deepInclude(JSON.parse((yield* request(agent, "/v1/status")).text), {
-          status: "degraded",
-          works: 7,
-          problems: [
-            'the problems of "throws" cannot be read: Error: boom',
-            'the problems of "hangs" cannot be read: no response within 9s',
-            'the status field "throws" cannot be read: Error: boom',
-            'the status field "hangs" cannot be read: no response within 9s'
-          ]
-        })
-        isBroken = false
-        yield* eventually(Context.get(agent, EventLog).recent({ limit: 10 }), (events) =>
-          /TroubleEnded.*boom/.test(JSON.stringify(events))
-        )
-      }).pipe(Effect.scoped, quiet),
-    60_000
+  it.live("that throws or hangs degrades the status, and is still watched", () =>
+    Effect.gen(function* () {
+      let isBroken = true
+      const flaky = Effect.suspend(() => (isBroken ? Effect.die(new Error("boom")) : Effect.void))
+      const faulty = defineFeature({
+        name: "faulty",
+        status: ["throws", "hangs", "works"].map(field),
+        layer: () =>
+          Layer.effectDiscard(
+            Effect.gen(function* () {
+              const status = yield* Status
+              yield* status.show(field("throws"), Effect.as(flaky, 1))
+              yield* status.show(field("hangs"), Effect.never)
+              yield* status.show(field("works"), Effect.succeed(7))
+              yield* status.reportProblems("throws", { read: Effect.as(flaky, { problems: [] }) })
+              yield* status.reportProblems("hangs", { read: Effect.never })
+            })
+          )
+      })
+      const custom = makeAgent([faulty])
+      const agent = yield* Layer.build(custom.layer(yield* custom.configFrom(alone)))
+      assert.deepInclude(JSON.parse((yield* request(agent, "/v1/status")).text), {
+        status: "degraded",
+        works: 7,
+        problems: [
+          'the problems of "throws" cannot be read: Error: boom',
+          'the problems of "hangs" cannot be read: no response within 9s',
+          'the status field "throws" cannot be read: Error: boom',
+          'the status field "hangs" cannot be read: no response within 9s'
+        ]
+      })
+      isBroken = false
+      yield* eventually(Context.get(agent, EventLog).recent({ limit: 10 }), (events) =>
+        /TroubleEnded.*boom/.test(JSON.stringify(events))
+      )
+    }).pipe(Effect.scoped, quiet)
   )
 
   it.live("has its problems shown in the status and in the events, and its routes guarded", () =>

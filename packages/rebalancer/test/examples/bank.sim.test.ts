@@ -113,6 +113,5 @@ it.effect.each(Array.from({ length: seeds }, (_, index) => index + 1))(
           Exit.succeed(balances[index] + 1)
         )
       }
-    }).pipe(Effect.scoped, Effect.provide([memoryLedger, Logger.layer([])])),
-  300_000
+    }).pipe(Effect.scoped, Effect.provide([memoryLedger, Logger.layer([])]))
 )

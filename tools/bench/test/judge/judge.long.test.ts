@@ -90,7 +90,7 @@ describe("the planner", () => {
     assert.isAtMost(moved / least, 1.2)
   })
 
-  it("moves at most a tenth more load than a lower bound, with 100,000 replicas", { timeout: 60_000 }, () => {
+  it("moves at most a tenth more load than a lower bound, with 100,000 replicas", () => {
     assert.isEmpty(judgeLargeClusters(planner).filter(({ ratio }) => ratio > 1.1))
   })
 

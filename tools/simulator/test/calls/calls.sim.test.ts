@@ -11,13 +11,13 @@ it.each([
   { api: "kinds", skewMillis: 10_000, runs: seedCount(3) },
   { api: "entities", skewMillis: 0, runs: seedCount(4) },
   { api: "runShards", skewMillis: 0, runs: seedCount(3) }
-])("no call of $api fails in an orderly move, with clocks $skewMillis ms apart", { timeout: 900_000 }, async (runs) => {
+])("no call of $api fails in an orderly move, with clocks $skewMillis ms apart", async (runs) => {
   const report = await callsReport({ ...runs, firstSeed })
   assert.isUndefined(replay(report))
   assert.isAbove(report.trees, 0)
 })
 
-it("async handlers with busy keys fail no call in a move", { timeout: 900_000 }, async () => {
+it("async handlers with busy keys fail no call in a move", async () => {
   const scenario = drawScenario(16)
   assert.include(scenario, { hasContendedKeys: true })
   const { failures } = await runCalls(scenario, { api: "runShards", skewMillis: 0 })

@@ -46,7 +46,7 @@ describe("the command line", () => {
       assert.match(JSON.stringify(readCommand(["membership", ...args.split(" ")])).replaceAll("\\", ""), message)
   })
 
-  it("exits 2 with the usage on a bad command, and 0 with a table on a good one", { timeout: 60_000 }, () => {
+  it("exits 2 with the usage on a bad command, and 0 with a table on a good one", () => {
     const bad = sim("membership", "--nodes", "none")
     assert.strictEqual(bad.status, 2)
     assert.match(bad.stderr, /--nodes is a whole number[^]*usage: npm run sim -- membership/)

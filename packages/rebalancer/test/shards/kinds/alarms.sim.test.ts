@@ -67,65 +67,62 @@ withoutRealTime()
 const seeds = process.env["COTERIE_TIER"] === "nightly" ? 10 : 2
 const histories = Array.from({ length: seeds }, (_, index) => [index + 1, index % 5 === 0 ? "no" : "all"])
 
-it.effect.each(histories)(
-  "every alarm that is due rings, in time and at the owner (run %i, %s faults)",
-  ([, which]) =>
-    Effect.gen(function* () {
-      const { layer, rings, stored } = makeWorld()
-      const cluster = yield* TestCluster.make({ layer, seed: yield* Random.nextInt })
-      yield* cluster.run(
-        "a",
-        Timers.use(({ ready }) => ready)
-      )
-      const calls = { areOver: false }
-      const set = Effect.gen(function* () {
-        const inMillis = yield* pick([
-          undefined,
-          1,
-          30,
-          ...(yield* Effect.replicateEffect(Random.nextIntBetween(1, 30_000), 5))
-        ])
-        yield* Effect.ignore(Timers.client(yield* pick(keys), { timeout: "15 seconds" }).Set({ inMillis }))
-      })
-      const load = Effect.repeat(Effect.forkScoped(set), {
-        schedule: Schedule.spaced(300),
-        while: () => !calls.areOver
-      })
-      const startLoad = (node) => cluster.run(node, Effect.forkScoped(load))
-      yield* Effect.forEach(nodes, startLoad)
+it.effect.each(histories)("every alarm that is due rings, in time and at the owner (run %i, %s faults)", ([, which]) =>
+  Effect.gen(function* () {
+    const { layer, rings, stored } = makeWorld()
+    const cluster = yield* TestCluster.make({ layer, seed: yield* Random.nextInt })
+    yield* cluster.run(
+      "a",
+      Timers.use(({ ready }) => ready)
+    )
+    const calls = { areOver: false }
+    const set = Effect.gen(function* () {
+      const inMillis = yield* pick([
+        undefined,
+        1,
+        30,
+        ...(yield* Effect.replicateEffect(Random.nextIntBetween(1, 30_000), 5))
+      ])
+      yield* Effect.ignore(Timers.client(yield* pick(keys), { timeout: "15 seconds" }).Set({ inMillis }))
+    })
+    const load = Effect.repeat(Effect.forkScoped(set), {
+      schedule: Schedule.spaced(300),
+      while: () => !calls.areOver
+    })
+    const startLoad = (node) => cluster.run(node, Effect.forkScoped(load))
+    yield* Effect.forEach(nodes, startLoad)
 
-      const all = which === "no" ? [] : ["crash", "partition", "deploy", "pause", "pause"]
-      for (const fault of yield* Random.shuffle(all))
-        for (const node of fault === "deploy" ? nodes : [yield* pick(nodes)]) {
-          yield* cluster.advance(yield* Random.nextBetween(1000, 9000))
-          const [begin, end] = faults[fault] ?? []
-          yield* begin === undefined ? cluster.partition([node]) : cluster[begin](node)
-          if (fault !== "deploy") yield* cluster.advance(yield* Random.nextBetween(500, 20_000))
-          yield* end === undefined ? cluster.heal : cluster[end](node)
-          if (end === "start") yield* startLoad(node)
-        }
-      if (which === "no") yield* cluster.advance("40 seconds")
-      calls.areOver = true
-      yield* cluster.advance("50 seconds")
+    const all = which === "no" ? [] : ["crash", "partition", "deploy", "pause", "pause"]
+    for (const fault of yield* Random.shuffle(all))
+      for (const node of fault === "deploy" ? nodes : [yield* pick(nodes)]) {
+        yield* cluster.advance(yield* Random.nextBetween(1000, 9000))
+        const [begin, end] = faults[fault] ?? []
+        yield* begin === undefined ? cluster.partition([node]) : cluster[begin](node)
+        if (fault !== "deploy") yield* cluster.advance(yield* Random.nextBetween(500, 20_000))
+        yield* end === undefined ? cluster.heal : cluster[end](node)
+        if (end === "start") yield* startLoad(node)
+      }
+    if (which === "no") yield* cluster.advance("40 seconds")
+    calls.areOver = true
+    yield* cluster.advance("50 seconds")
 
-      assert.isAbove(rings.length, 100)
+    assert.isAbove(rings.length, 100)
+    assert.isEmpty(
+      [...stored].filter(([, at]) => at !== undefined),
+      "alarms that have not rung"
+    )
+    assert.isEmpty(
+      rings.filter(({ hasLease }) => !hasLease),
+      "alarms without the lease"
+    )
+    assert.isEmpty(
+      rings.filter(({ lateMillis }) => !(lateMillis >= 0)),
+      "alarms that were not due"
+    )
+    if (which === "no")
       assert.isEmpty(
-        [...stored].filter(([, at]) => at !== undefined),
-        "alarms that have not rung"
+        rings.filter(({ lateMillis }) => lateMillis > 1000),
+        "late alarms"
       )
-      assert.isEmpty(
-        rings.filter(({ hasLease }) => !hasLease),
-        "alarms without the lease"
-      )
-      assert.isEmpty(
-        rings.filter(({ lateMillis }) => !(lateMillis >= 0)),
-        "alarms that were not due"
-      )
-      if (which === "no")
-        assert.isEmpty(
-          rings.filter(({ lateMillis }) => lateMillis > 1000),
-          "late alarms"
-        )
-    }).pipe(Effect.scoped, Effect.provide(Logger.layer([]))),
-  300_000
+  }).pipe(Effect.scoped, Effect.provide(Logger.layer([])))
 )

@@ -83,8 +83,7 @@ const runs = process.env["COTERIE_TIER"] === "nightly" ? 10 : 1
 
 it.effect.each(Array.from({ length: runs }, (_, index) => index + 1))(
   "no returned update is lost, each key's history is linearizable, and no late write is stored (run %i)",
-  () => Effect.map(runHistory(), (broken) => assert.deepStrictEqual(broken, [])),
-  300_000
+  () => Effect.map(runHistory(), (broken) => assert.deepStrictEqual(broken, []))
 )
 
 const asFirst = (owner) => ({ ...owner, token: 1 })
@@ -115,11 +114,8 @@ const mistakes = [
   }
 ]
 
-it.effect.each(mistakes)(
-  "without $without, $breaks",
-  ({ breaks, weaken }) =>
-    Effect.repeat(runHistory(weaken), { until: (broken) => broken.includes(breaks), times: 5 }).pipe(
-      Effect.map((broken) => assert.include(broken, breaks))
-    ),
-  600_000
+it.effect.each(mistakes)("without $without, $breaks", ({ breaks, weaken }) =>
+  Effect.repeat(runHistory(weaken), { until: (broken) => broken.includes(breaks), times: 5 }).pipe(
+    Effect.map((broken) => assert.include(broken, breaks))
+  )
 )

@@ -72,37 +72,34 @@ const startFleet = Effect.gen(function* () {
   return { agents, allTold, sent, world }
 })
 
-it.effect(
-  "agents at rest send few packets, and all tell of a fault or a new leader within 10 s",
-  () =>
-    Effect.gen(function* () {
-      const { agents, allTold, sent, world } = yield* startFleet
-      yield* pass(60)
-      sent.packetsOfLeader = 0
-      yield* pass(20)
-      assert.isBelow(sent.packetsOfLeader / 20, 10, "6 a second are pings, beats of voters, and their answers")
+it.effect("agents at rest send few packets, and all tell of a fault or a new leader within 10 s", () =>
+  Effect.gen(function* () {
+    const { agents, allTold, sent, world } = yield* startFleet
+    yield* pass(60)
+    sent.packetsOfLeader = 0
+    yield* pass(20)
+    assert.isBelow(sent.packetsOfLeader / 20, 10, "6 a second are pings, beats of voters, and their answers")
 
-      yield* world.kill("n3")
-      const asked = yield* Effect.forkChild(
-        Effect.delay(
-          Effect.forEach(agents, ({ services }) => findProblems(services)),
-          "1100 millis"
-        )
+    yield* world.kill("n3")
+    const asked = yield* Effect.forkChild(
+      Effect.delay(
+        Effect.forEach(agents, ({ services }) => findProblems(services)),
+        "1100 millis"
       )
-      yield* pass(10)
-      for (const problems of yield* Fiber.join(asked)) assert.match(problems.join(), /n3 does not answer/)
-      yield* allTold("n3 does not answer")
+    )
+    yield* pass(10)
+    for (const problems of yield* Fiber.join(asked)) assert.match(problems.join(), /n3 does not answer/)
+    yield* allTold("n3 does not answer")
 
-      // Nobody asks from here on.
-      yield* world.resume("n3")
-      yield* pass(10)
-      yield* allTold("over: n3 does not answer")
-      yield* world.elect("db", "n2")
-      yield* pass(10)
-      yield* allTold("n2 leads group db")
-      yield* world.hang("n1")
-      yield* pass(10)
-      yield* allTold("n1 does not answer")
-    }).pipe(Effect.scoped, Effect.provideService(References.MinimumLogLevel, "None"), Random.withSeed("rest")),
-  60_000
+    // Nobody asks from here on.
+    yield* world.resume("n3")
+    yield* pass(10)
+    yield* allTold("over: n3 does not answer")
+    yield* world.elect("db", "n2")
+    yield* pass(10)
+    yield* allTold("n2 leads group db")
+    yield* world.hang("n1")
+    yield* pass(10)
+    yield* allTold("n1 does not answer")
+  }).pipe(Effect.scoped, Effect.provideService(References.MinimumLogLevel, "None"), Random.withSeed("rest"))
 )
