@@ -67,7 +67,7 @@ export const bundle = async (entry: URL, mistake?: Mistake): Promise<(process: P
   return (process, world) => {
     const exports = {}
     const globals = globalsOf(process, world)
-    // Modules keep process-wide state under symbols. That of this real process must not reach a simulated one.
+    // Modules keep process-wide state under symbols. A simulated process must not see the state of the real one.
     const hidden = Object.fromEntries(Object.getOwnPropertySymbols(globalThis).map((key) => [key, undefined]))
     const global = Object.create(globalThis, Object.getOwnPropertyDescriptors({ ...hidden, ...globals })) as unknown
     const given = globalNames.map((name) => globals[name])
